@@ -27,6 +27,8 @@ package struct ClusterObserver: Sendable {
     /// Whether every observation reads the metrics of a member whose status lacks the quota: before etcd 3.6, and with
     /// the default quota up to 3.6.5.
     package var readsMissingQuotas = false
+    /// Nil unless an observation for a job on keys is under way.
+    var early: EarlyCalls?
 
     package init(_ client: EtcdClient, patience: Duration = .seconds(5), need: ClusterNeed = .members) {
         (self.client, self.patience, self.need) = (client, patience, need)
@@ -115,7 +117,8 @@ package struct ClusterObserver: Sendable {
             listsAtOnce ? await self.listing(linearizable: hasLeader, through: answering, or: others) : nil
         }
         return try await alongside(listing) { listing throws(ObservationFailure) in
-            try await alongside({ hasLeader ? await alarms() : nil }) { raised throws(ObservationFailure) in
+            try await alongside({ hasLeader ? await alarms(after: answering) : nil }) {
+                raised throws(ObservationFailure) in
                 // The list of alarms is an entry in the raft log. After it, a member with a stalled disk serves no reads.
                 if votes { _ = await raised.value() }
                 let completed = await completed(answers, tryingReads: tryingReads, metrics: quotas || votes)
@@ -128,7 +131,9 @@ package struct ClusterObserver: Sendable {
                 } else {
                     // A member that has just served a linearizable read is not lagging.
                     let current = completed.first { $0.answersReads == true }?.endpoint ?? answering
-                    members = await self.listing(linearizable: hasLeader, through: current)
+                    var later = self
+                    later.early = nil
+                    members = await later.listing(linearizable: hasLeader, through: current)
                 }
                 let listed = if let shown = Self.withoutList(completed) { shown } else { try members.get() }
                 // No member has the id 0: etcd's grpc-proxy lists itself and other proxies instead of the members.
@@ -158,7 +163,10 @@ package struct ClusterObserver: Sendable {
     private func view(
         tryingReads: Bool, quotas: Bool, peers: Bool, votes: Bool
     ) async throws(ObservationFailure) -> ClusterView {
-        let (asked, pages) = try await askMembers(tryingReads: tryingReads, quotas: quotas, peers: peers, votes: votes)
+        let ask = { (observer: Self) async throws(ObservationFailure) in
+            try await observer.askMembers(tryingReads: tryingReads, quotas: quotas, peers: peers, votes: votes)
+        }
+        let (asked, pages) = try await need == .keys && tryingReads && !votes ? withEarlyCalls(ask) : ask(self)
         var view = asked
         Self.addClosedLinks(pages, to: &view)
         let isHidden = view.members.contains { !$0.isReachable && $0.isStarted }
@@ -297,8 +305,15 @@ package struct ClusterObserver: Sendable {
     }
 
     private func members(_ linearizable: Bool, asking endpoint: EtcdEndpoint?) async throws(EtcdError) -> [Member] {
+        if linearizable, let early, early.endpoint == endpoint { return try await early.members.cancellableValue.get() }
+        return try await memberList(linearizable: linearizable, asking: endpoint).get()
+    }
+
+    func memberList(linearizable: Bool, asking endpoint: EtcdEndpoint?) async -> Result<[Member], EtcdError> {
         let asked = endpoint.map { client.pinned(to: $0) } ?? client
-        return try await asked.memberList(linearizable: linearizable, options: .timeout(patience)).members
+        do {
+            return .success(try await asked.memberList(linearizable: linearizable, options: .timeout(patience)).members)
+        } catch { return .failure(error) }
     }
 
     /// The members that responded, if none of them shows the member list to this user.
@@ -310,6 +325,7 @@ package struct ClusterObserver: Sendable {
     }
 
     func errorOfRead(through endpoint: EtcdEndpoint) async -> EtcdError? {
+        if let read = early?.reads[endpoint] { return await read.cancellableValue }
         var request = GetRequest(key: "health")
         request.countOnly = true
         do {
@@ -328,8 +344,15 @@ package struct ClusterObserver: Sendable {
     }
 
     /// Nil if the members do not show it.
-    func alarms() async -> [AlarmView]? {
-        (try? await client.alarms(options: .timeout(patience)))?.alarms.map { AlarmView($0) }
+    func alarms(asking endpoint: EtcdEndpoint? = nil) async -> [AlarmView]? {
+        let asked = endpoint.map { client.pinned(to: $0) } ?? client
+        return (try? await asked.alarms(options: .timeout(patience)))?.alarms.map { AlarmView($0) }
+    }
+
+    /// - Parameter answering: an endpoint whose status shows that it can serve the list.
+    private func alarms(after answering: EtcdEndpoint?) async -> [AlarmView]? {
+        guard let early, early.endpoint == answering else { return await alarms() }
+        return await early.alarms.cancellableValue
     }
 
     // The alarm list needs raft. Without quorum, use the alarms that the members report in their status. Each member

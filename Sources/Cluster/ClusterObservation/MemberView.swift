@@ -252,3 +252,17 @@ extension MemberView {
 
     var isNearlyFull: Bool { quotaShare ?? 0 >= 0.8 }
 }
+
+extension MemberView {
+    /// The URLs that it advertises, and those at which this host has asked it.
+    package var knownURLs: [String] {
+        clientURLs + peerURLs + [endpoint, givenEndpoint].compactMap { $0?.description }
+    }
+}
+
+extension MessageSubjects {
+    /// These members, with all their addresses.
+    package init(_ members: [MemberView]) {
+        self.init(members: members.map(\.reference), urls: members.flatMap(\.knownURLs))
+    }
+}

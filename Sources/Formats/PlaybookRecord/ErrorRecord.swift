@@ -6,6 +6,8 @@ package struct ErrorRecord: Sendable, Codable {
     package let verdict: Verdict
     package let exitCode: Int32
     package let error: FailureRecord
+    /// The incidents among which `undelete --yes` does not choose.
+    package var incidents: [LostKeysRecord.Incident]?
 
     package init(_ verdict: Verdict, _ error: FailureRecord) {
         (self.verdict, exitCode, self.error) = (verdict, verdict.exitCode, error)

@@ -67,34 +67,6 @@ package enum HumanValue {
         names.count < 2 ? names.joined() : names.dropLast().joined(separator: ", ") + " and " + names[names.count - 1]
     }
 
-    /// Joins the messages that differ only in their first member and their first address: "NOSPACE at m1 and m2".
-    package static func merged(_ messages: [String]) -> [String] {
-        let messages = messages.map {
-            // Both halves of this phrase have the same address.
-            $0.contains("respond: cannot")
-                ? $0.replacing(/\S+:\d+ does not respond: cannot connect/, with: "cannot connect") : $0
-        }
-        guard messages.count > 1 else { return messages }
-        let slots = [(/[\w.-]+ \([0-9a-f]{8,16}\)/, "\u{E000}"), (/[\w-]+(?:\.[\w-]+)+:\d+/, "\u{E001}")]
-        var (forms, found): ([String], [String: [Set<String>]]) = ([], [:])
-        for var form in messages {
-            let values = slots.map { pattern, mark -> Set<String> in
-                guard let match = form.firstMatch(of: pattern) else { return [] }
-                form.replaceSubrange(match.range, with: mark)
-                return [String(match.output)]
-            }
-            if found[form] == nil { forms.append(form) }
-            found[form] = zip(found[form] ?? values, values).map { $0.union($1) }
-        }
-        return forms.map { form in
-            zip(slots, found[form] ?? []).reduce(form) { text, slot in
-                let (mark, names) = (slot.0.1, slot.1.sorted())
-                let isPlural = names.count > 1 && text.hasPrefix(mark + " is ")
-                return (isPlural ? mark + " are " + text.dropFirst(5) : text).replacing(mark, with: list(names))
-            }
-        }
-    }
-
     private static func clock(_ units: Double, _ base: Int, _ large: String, _ small: String) -> String {
         let whole = Int(units.rounded())
         let rest = whole % base

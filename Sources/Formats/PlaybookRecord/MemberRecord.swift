@@ -1,3 +1,5 @@
+package import PlaybookLanguage
+
 /// One member of a cluster, in the report of a plan, of a run, or of `health`.
 package struct MemberRecord: Sendable, Hashable {
     /// Lower-case hexadecimal.
@@ -6,6 +8,8 @@ package struct MemberRecord: Sendable, Hashable {
     package var name: String
     /// The URL at which it responded; nil if it did not.
     package var endpoint: String?
+    /// The URLs that its problem may name.
+    @Unpublished package var urls: [String]?
     package var role: Role
     package var isHealthy: Bool
     /// Whether it responds to this host; nil if that is not recorded.
@@ -48,6 +52,8 @@ package struct MemberRecord: Sendable, Hashable {
         case leader, voter, learner
     }
 
+    package var knownURLs: [String] { urls ?? endpoint.map { [$0] } ?? [] }
+
     package var isLearner: Bool { role == .learner }
 
     /// Its name, also if it has none yet.
@@ -64,7 +70,7 @@ extension [MemberRecord] {
 extension MemberRecord: Codable {
     private enum Key: String, CodingKey {
         case id, name, endpoint, version, role, isLearner, healthy, isHealthy, reachable, dbSize, dbSizeInUse, dbQuota,
-            raftIndex, raftLag, latency, alarms, certificateExpires, problem, worksOutOfReach
+            raftIndex, raftLag, latency, alarms, certificateExpires, problem, worksOutOfReach, urls
     }
 
     /// Health and role have two names each, because the reports of runs and those of `health` once used different ones.
@@ -89,6 +95,7 @@ extension MemberRecord: Codable {
         try object.encode(alarms, forKey: .alarms)
         try object.encodeIfPresent(certificateExpires, forKey: .certificateExpires)
         try object.encodeIfPresent(problem, forKey: .problem)
+        try object.encode(_urls, forKey: .urls)
     }
 
     /// Also reads the older formats. Reports of runs did not say which member leads.
@@ -105,6 +112,7 @@ extension MemberRecord: Codable {
             dbSize: try object.decodeIfPresent(Int64.self, forKey: .dbSize),
             dbSizeInUse: try object.decodeIfPresent(Int64.self, forKey: .dbSizeInUse),
             problem: try object.decodeIfPresent(String.self, forKey: .problem))
+        _urls = try object.decode(Unpublished<[String]>.self, forKey: .urls)
         isReachable = try object.decodeIfPresent(Bool.self, forKey: .reachable)
         worksOutOfReach = try object.decodeIfPresent(Bool.self, forKey: .worksOutOfReach) ?? false
         dbQuota = try object.decodeIfPresent(Int64.self, forKey: .dbQuota)

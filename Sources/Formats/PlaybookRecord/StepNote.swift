@@ -59,16 +59,6 @@ package struct StepNote: Sendable, Hashable, ExpressibleByStringInterpolation, C
     /// As a JSON report has it.
     package var description: String { isWarning ? Self.warningLabel + text : text }
 
-    /// Joins the notes of one kind that differ only in a member or an address.
-    package static func merged(_ notes: [StepNote]) -> [StepNote] {
-        // The kind travels behind the text, so that it keeps notes of different kinds apart.
-        let separator: Character = "\u{E002}"
-        return HumanValue.merged(notes.map { "\($0.text)\(separator)\($0.kind.rawValue)" }).map { joined in
-            let end = joined.lastIndex(of: separator) ?? joined.endIndex
-            return StepNote(String(joined[..<end]), kind: Kind(rawValue: String(joined[end...].dropFirst())) ?? .plain)
-        }
-    }
-
     package static let warningLabel = "warning: "
     /// Begins a note of the kind `secrets`.
     package static let secretsLabel = "reads secrets from "

@@ -65,7 +65,8 @@ extension StepFailure {
     }
 
     private static func reasons(_ errors: [EtcdError]) -> String {
-        HumanValue.merged(errors.map(\.reasonOfMember)).joined(separator: "; ")
+        MessageSubjects(urls: errors.compactMap(\.endpoint?.description)).joining(errors.map(\.reasonOfMember))
+            .joined(separator: "; ")
     }
 
     private static func unreached(_ errors: [EtcdError]) -> Remedy {

@@ -19,7 +19,7 @@ struct AttentionTests {
         arguments: [
             "closing_look", "alerts_without_a_look", "advice_under_corruption", "silent_learner",
             "command_after_deletion", "heartbeat", "long_leases", "pasted_contexts", "majority_writes",
-            "lost_responses", "brief_absence", "missing_quota",
+            "lost_responses", "brief_absence", "missing_quota", "space_beside_dead_member",
         ])
     func cases(name: String) async throws { try await EtcdctlTrial.run(name) }
 }

@@ -80,9 +80,17 @@ import Testing
 
     @Test("Only messages that say the same are joined")
     func merged() {
-        let (a, b) = ("a (8211f1d0f64f3269)", "b (91bc3c398fb3c146)")
-        #expect(HumanValue.merged(["\(b) is down", "\(a) is down"]) == ["\(a) and \(b) are down"])
+        let a = MemberReference(id: "8211f1d0f64f3269", name: "a")
+        let b = MemberReference(id: "91bc3c398fb3c146", name: "b")
+        let subjects = MessageSubjects(members: [a, b], urls: ["https://etcd-0:2379", "https://etcd-0:23790"])
+        #expect(subjects.joining(["\(b) is down", "\(a) is down"]) == ["\(a) and \(b) are down"])
+        #expect(subjects.joining(["no etcd-0:23790", "no etcd-0:2379"]) == ["no etcd-0:2379 and etcd-0:23790"])
         let different = ["\(a) cannot reach \(b)", "\(b) cannot reach \(a)", "\(a) fills 80%", "\(b) fills 90%"]
-        #expect(HumanValue.merged(different) == different)
+        #expect(subjects.joining(different) == different)
+        // These only look like members and addresses.
+        let keys = [
+            "job (0123abcd) has a lease", "job (4567abcd) has a lease", "db.a:5432 is kept", "db.b:5432 is kept",
+        ]
+        #expect(subjects.joining(keys) == keys)
     }
 }

@@ -159,7 +159,7 @@ def lost_responses():
                 assert cutter.seen == 1 and values(cluster, "k") == [after]
         assert cluster.tool("del", "missing", "--prev-kv") == b"0\n"
         assert json.loads(cluster.tool("del", "missing", "--format=json"))["steps"][0]["effects"] == []
-        cluster.tool("put", "missing", "--ignore-value", code=1, says="key not found")
+        cluster.tool("put", "missing", "--ignore-value", code=1, says="missing does not exist")
 
 
 class EarlyRelease(Relay):
@@ -183,6 +183,24 @@ def missing_quota():
         diagnosed = cluster.run(TOOL, "diagnose", "--endpoints", relay.url, "--format=json")
         findings = json.loads(diagnosed.stdout)["findings"]
         assert ["usage"] in [finding.get("command") for finding in findings if finding["cause"] == "quota"], findings
+
+
+def space_beside_dead_member():
+    """A job on keys has the same first step as `health`, although it has not asked each member."""
+    with small_cluster() as cluster:
+        cluster.raise_alarm("NOSPACE", cluster.statuses()[0]["header"]["member_id"])
+        jobs = ("put", "a", "1"), ("do", "put", "key=a", "value=1"), ("do", "export", "prefix=a", "to=${{ run.id }}.json")
+
+        def advice(job):
+            ended = cluster.run(TOOL, *job, "--format=json")
+            return ended.stdout.decode() + ended.stderr.decode()
+
+        for job in jobs:
+            assert "back first" not in advice(job), job
+        kill(cluster.members[follower(cluster)])
+        for job in jobs:
+            text = advice(job)
+            assert "back first" in text and "run space-recovery" not in text, text
 
 
 def brief_absence():

@@ -20,7 +20,14 @@ import subprocess
 import sys
 
 from access import access
-from assessment import brief_absence, lost_responses, majority_writes, missing_quota, pasted_contexts
+from assessment import (
+    brief_absence,
+    lost_responses,
+    majority_writes,
+    missing_quota,
+    pasted_contexts,
+    space_beside_dead_member,
+)
 from attention import (
     advice_under_corruption,
     alerts_without_a_look,
@@ -312,6 +319,7 @@ TRIALS = {
         encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,
+        space_beside_dead_member,
         missing_quota,
         runs, backups, advice, pods, other_causes, positions, one_cluster, inputs, contexts, silence, handover, risks,
         wrappers, wrapper_connections, shims, any_format, failed_read, passwords, lock_waits,

@@ -56,7 +56,7 @@ extension ClusterAssessment {
         var joined: [Attention] = []
         for var entry in all where !joined.contains(where: { $0.code == entry.code && $0.remedy == entry.remedy }) {
             let alike = all.filter { $0.code == entry.code && $0.remedy == entry.remedy }
-            entry.message = HumanValue.merged(alike.map(\.message)).joined(separator: "; ")
+            entry.message = MessageSubjects(view.members).joining(alike.map(\.message)).joined(separator: "; ")
             joined.append(entry)
         }
         return joined
@@ -65,7 +65,7 @@ extension ClusterAssessment {
     /// Why these members are not healthy.
     package static func problems(of members: [MemberView]) -> String {
         let causes = members.sorted { $0.name < $1.name }.map { "\($0.reference): \($0.healthProblem)" }
-        return HumanValue.merged(causes).joined(separator: "; ")
+        return MessageSubjects(members).joining(causes).joined(separator: "; ")
     }
 
     /// What will soon go wrong, and what was not checked. A note has an entry if somebody must act now.

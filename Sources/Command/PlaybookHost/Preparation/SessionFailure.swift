@@ -18,6 +18,8 @@ package struct SessionFailure: Error, Sendable {
     package var notice: RunNotice?
     /// What is known of the snapshot for a rehearsal.
     package var rehearsal: RehearsalRecord?
+    /// The incidents among which the operator must choose.
+    package var incidents: [LostKeysRecord.Incident]?
 
     package init(
         _ verdict: Verdict, _ message: String, help: String? = nil, findings: [Diagnostic] = [],

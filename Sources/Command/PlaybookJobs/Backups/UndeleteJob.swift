@@ -132,11 +132,13 @@ package struct UndeleteJob: Sendable {
                     output.console.say)
             }
             guard onlyPlans, !isRoutine else {
-                throw SessionFailure(
+                var refusal = SessionFailure(
                     .refused, "nothing is restored, because \(guess)",
                     help:
                         "choose an incident or a key from the list, and run its command; or name a point in time with --revision"
                 )
+                refusal.incidents = found.record(limit: limit).incidents
+                throw refusal
             }
             output.warn("--yes would refuse this proposal, because \(guess)")
         }

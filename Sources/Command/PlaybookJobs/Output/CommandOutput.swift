@@ -194,7 +194,9 @@ package struct CommandOutput: Sendable {
     private func record(of failure: SessionFailure) -> ErrorRecord {
         var error = failure.failure
         error.offerCommands(in: invocation.context)
-        return ErrorRecord(failure.verdict, error)
+        var record = ErrorRecord(failure.verdict, error)
+        record.incidents = failure.incidents
+        return record
     }
 
     /// Writes the reports of a command that only reads.

@@ -28,3 +28,8 @@ struct MemberNames: Sendable, Hashable {
         return members.reduce(text) { $0.replacing($1.description, with: $1.name) }
     }
 }
+
+extension RunRecord {
+    /// The members that the run has found.
+    var subjects: MessageSubjects { MessageSubjects(cluster?.members ?? []) }
+}

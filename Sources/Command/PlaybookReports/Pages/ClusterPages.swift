@@ -22,17 +22,18 @@ extension Page {
             gap()
         }
         for problem in record.members.problems { prose(problem.text, label: problem.label, tone: .bad, indent: 2) }
-        for alarm in HumanValue.merged(record.alarms) { prose(alarm, label: "alarm: ", tone: .badHead, indent: 2) }
+        let subjects = MessageSubjects(record.members)
+        for alarm in subjects.joining(record.alarms) { prose(alarm, label: "alarm: ", tone: .badHead, indent: 2) }
         if let finding = record.divergence {
             prose("\(finding.problem). \(finding.figures)", label: "problem: ", tone: .badHead, indent: 2)
         }
-        let warnings = HumanValue.merged(record.warnings)
+        let warnings = subjects.joining(record.warnings)
         for warning in warnings { prose(warning, label: "warning: ", tone: .doubtfulHead, indent: 2) }
         failure(record.error)
         result = Self.result(record)
         if record.error != nil, let result { verboseOnly = [result.sentence] }
         remedy = record.remedy
-        verboseOnly.formUnion(HumanValue.merged(record.repeatedWarnings ?? []))
+        verboseOnly.formUnion(subjects.joining(record.repeatedWarnings ?? []))
     }
 
     /// How many more voters may fail; nil if the healthy ones are no majority.
@@ -146,14 +147,22 @@ extension Page {
 extension [MemberRecord] {
     /// What is wrong with them, once for all members that have the same problem.
     var problems: [(label: String, text: String)] {
-        let lines = byName.compactMap { member in member.problem.map { "\(member.shownName) (\(member.id)): \($0)" } }
-        return HumanValue.merged(lines).map { merged in
-            let line = reduce(merged) { $0.replacing(" (\($1.id))", with: "") }
-            let end = line.firstRange(of: ": ")?.upperBound ?? line.startIndex
-            let (label, text) = (String(line[..<end]), String(line[end...]))
+        var groups: [[MemberRecord]] = []
+        func joined(_ members: [MemberRecord]) -> [String] {
+            MessageSubjects(urls: members.flatMap(\.knownURLs)).joining(members.compactMap(\.problem))
+        }
+        for member in byName where member.problem != nil {
+            if let index = groups.firstIndex(where: { joined($0 + [member]).count == 1 }) {
+                groups[index].append(member)
+            } else {
+                groups.append([member])
+            }
+        }
+        return groups.map { members in
+            let (names, text) = (HumanValue.list(members.map(\.shownName)), joined(members).joined())
             let plural = text.replacing("connected to it", with: "connected to them").replacing(
                 "nothing from it", with: "nothing from them")
-            return (VisibleText.line(label) + " ", label.contains(" and ") ? plural : text)
+            return (VisibleText.line(names + ": ") + " ", members.count > 1 ? plural : text)
         }
     }
 }

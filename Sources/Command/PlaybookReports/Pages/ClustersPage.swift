@@ -104,7 +104,8 @@ private struct ClusterRow {
             causes =
                 health.members.compactMap { member in member.problem.map { "\(member.name): \($0)" } } + health.alarms
             if let finding = health.divergence { causes.append("\(finding.problem). \(finding.figures)") }
-            warnings = HumanValue.merged(health.warnings.filter { health.repeatedWarnings?.contains($0) != true })
+            warnings = MessageSubjects(health.members).joining(
+                health.warnings.filter { health.repeatedWarnings?.contains($0) != true })
             if !health.healthy { remedy = health.remedy }
         }
         if let diagnosis = cluster.diagnosis {
@@ -138,7 +139,7 @@ private struct ClusterRow {
         causes = report.error != nil ? [] : report.steps.filter { $0.status == .failed }.compactMap(\.error?.message)
         // In the report of another process, a note is only a text, which may repeat an entry.
         let all = (report.warnings + report.steps.flatMap(\.notes).filter(\.isWarning)).map(\.text)
-        warnings = HumanValue.merged(
+        warnings = report.subjects.joining(
             all.filter { text in report.attention?.contains { text.hasSuffix($0.help) } != true })
         guard report.kind == .run else {
             word = report.verdict == .done ? "planned" : word

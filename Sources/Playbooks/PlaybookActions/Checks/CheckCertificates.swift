@@ -194,13 +194,13 @@ struct CheckCertificates: Action, ReadsFiles {
         if !shortLived.isEmpty {
             notes.append(
                 .warning(
-                    HumanValue.merged(shortLived).joined(separator: "; ")
+                    MessageSubjects(seen.view.members).joining(shortLived).joined(separator: "; ")
                         + ". Such a certificate is issued for no more than the limit of \(limit), so it does not fail the "
                         + "check; to be alerted when its renewal is overdue, set peer-valid-for to a shorter time"))
         }
         guard !problems.isEmpty else { return notes }
         let message =
-            HumanValue.merged(problems).joined(separator: "; ")
+            MessageSubjects(seen.view.members).joining(problems).joined(separator: "; ")
             + ". Without valid peer certificates, a member that restarts cannot rejoin"
         guard !seen.onlyChecks else { throw StepFailure(.failed, message, help: PeerCertificates.renewal) }
         let entry = Attention(.peerCertificateExpiring, message, help: PeerCertificates.renewal)

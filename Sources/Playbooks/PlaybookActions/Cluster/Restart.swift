@@ -257,7 +257,8 @@ struct Restart: Action {
             let causes = [peers.problem(of: member), obstacle].compactMap(\.self)
             guard !causes.isEmpty else { continue }
             let message =
-                "\(member.reference) could not rejoin after a restart: \(HumanValue.merged(causes).joined(separator: "; "))"
+                "\(member.reference) could not rejoin after a restart: "
+                + MessageSubjects(view.members).joining(causes).joined(separator: "; ")
             // The restart may renew the member's own certificate. If not, the run stops at this member.
             let mayBeRepair = obstacle == nil
             guard renewsCertificate || mayBeRepair else {

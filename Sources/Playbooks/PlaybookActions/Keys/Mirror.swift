@@ -133,10 +133,11 @@ struct Mirror: Action, HasMomentaryOutputs {
         var prediction = Prediction<Outputs>(edits: seen.edits)
         if grantsLeases(seen) { prediction.effects.append(MirrorLeases.effect) }
         if seen.writes > 0 {
+            let other = seen.leased > 0 || !seen.leasedCopies.isEmpty ? "another value or lease" : "another value"
             prediction.effects.append(
                 Effect(
                     Self.copying, .keysWritten(KeyText(target.key), end: KeyText(target.rangeEnd)),
-                    before: seen.replaced == 0 ? nil : "\(KeyWords.count(seen.replaced)) with another value",
+                    before: seen.replaced == 0 ? nil : "\(KeyWords.count(seen.replaced)) with \(other)",
                     after: KeyWords.count(seen.writes),
                     contents: .init(
                         oldRevision: seen.newestReplaced, keys: seen.written, counts: [seen.replaced, seen.writes])))

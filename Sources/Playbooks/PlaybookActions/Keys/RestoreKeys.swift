@@ -407,6 +407,7 @@ extension StepFailure {
             the time to live of lease \(lease.text) is unknown: the lease has ended, and \(source) does not \
             contain the lease
             """,
-            help: "use a snapshot that was taken while the lease existed, or restore the keys without leases")
+            help: "use a snapshot that was taken while the lease existed; undelete takes it with --from. Only if the "
+                + "keys should never expire, restore them with leases: false, or with undelete --permanent")
     }
 }

@@ -30,7 +30,8 @@ extension Guard {
                 let isDown = $0.peerReport == .disconnected && $0.certificateFault == nil
                 return "\($0.reference) is \(isDown ? "down" : "not healthy"): \($0.healthProblem)"
             }
-            (remedy.cause, remedy.meaning) = (HumanValue.merged(problems).joined(separator: "; "), meaning)
+            remedy.cause = MessageSubjects(members).joining(problems).joined(separator: "; ")
+            remedy.meaning = meaning
             return remedy
         }
         let work = effect.change.isRestart ? "Restarting" : "Defragmenting"

@@ -41,7 +41,7 @@ struct ClosingCheck {
     /// Gives the record its fields `attention` and `remaining`. It never changes the verdict.
     func complete(_ record: inout RunRecord) async {
         var entries = record.raisedEntries
-        let found = await ending()
+        var found = await ending()
         await nameLockHolder(in: &record, found.view ?? start)
         // What a step has seen may have been repaired since.
         entries.removeAll { entry in
@@ -55,6 +55,7 @@ struct ClosingCheck {
         // Each step that finds a difference has its own words for it, and the first one is enough.
         let difference = entries.first { $0.code == .membersDiffer }
         entries.removeAll { $0.code == .membersDiffer && $0 != difference }
+        if found.view == nil { await adviseOnSpace(&found.entries, &record) }
         let told = Set(entries.map(\.code))
         entries += found.entries.filter { !told.contains($0.code) }
         record.raise(entries, accepting: configuration.reporting.accepted)
@@ -66,6 +67,24 @@ struct ClosingCheck {
         var warning = RunWarning([remaining.message, remaining.help].compactMap(\.self).joined(separator: "; "))
         warning.attention = found.entries.first { $0.code.isOutage }
         record.warnings.append(warning)
+    }
+
+    /// A job on keys has not asked each member, but a member that is down blocks the repair of a full database.
+    private func adviseOnSpace(_ entries: inout [Attention], _ record: inout RunRecord) async {
+        let offersRecovery = { (remedy: Remedy?) in remedy?.command == Remedy.noSpace.command }
+        guard configuration.need != .members, !configuration.reporting.isRehearsal, let client = configuration.client,
+            let start, offersRecovery(record.error?.remedy) || entries.contains(where: { offersRecovery($0.remedy) }),
+            let view = try? await ClusterObserver(client, patience: Self.patience(after: start)).observe(peers: true)
+        else { return }
+        let first = ClusterAssessment(view).remedy(for: .noSpaceAlarm)
+        guard first.command == nil else { return }
+        let replace = { (remedy: inout Remedy) in
+            guard offersRecovery(remedy) else { return }
+            remedy.help = first.help
+            remedy.command = nil
+        }
+        entries.changeOffers(replace)
+        record.changeOffers(replace)
     }
 
     /// A member that another run is restarting looks like an outage.

@@ -55,6 +55,7 @@ extension MemberRecord {
             isHealthy: member.isHealthy, version: member.version,
             problem: member.isHealthy ? nil : member.healthProblem + member.peersWord)
         (isReachable, worksOutOfReach) = (member.isReachable, view.worksOutOfReach(member))
+        if problem != nil { urls = member.knownURLs }
         alarms = view.alarms.filter { $0.member == member.id }.map { "\($0.name)" }
         certificateExpires = member.certificateExpires
         guard let status = member.status else { return }

@@ -163,7 +163,7 @@ extension TextReport {
             guard bugs.count > 1 else { return bugs[0].text }
             return "etcd \(release) has \(bugs.count) known bugs in these operations (see --verbose)"
         }
-        return HumanValue.merged(all.filter { $0.faultyRelease == nil }.map(\.text)) + summaries
+        return record.subjects.joining(all.filter { $0.faultyRelease == nil }.map(\.text)) + summaries
     }
 
     /// The effects with their words. Those that say the same about several members share a line.
@@ -172,7 +172,7 @@ extension TextReport {
         guard style.isBrief, let first = effects.first, effects.allSatisfy({ $0.outcome == first.outcome }) else {
             return lines
         }
-        if case .alarm = first.change { return HumanValue.merged(lines.map(\.1)).map { (first, $0) } }
+        if case .alarm = first.change { return record.subjects.joining(lines.map(\.1)).map { (first, $0) } }
         // What a compaction will free is only a guess, so the members then differ in nothing worth showing.
         let blind = effects.filter { $0.kind == .blocking && !$0.change.isRestart }
         guard first.outcome == .planned, !blind.isEmpty, followsCompaction(step),

@@ -61,7 +61,9 @@ package struct TextReport {
                 page.prose(problem.text, head: problem.label, tone: .bad, indent: 2)
             }
         }
-        for alarm in HumanValue.merged(cluster.alarms) { page.prose(alarm, head: "alarm: ", tone: .badHead, indent: 2) }
+        for alarm in record.subjects.joining(cluster.alarms) {
+            page.prose(alarm, head: "alarm: ", tone: .badHead, indent: 2)
+        }
     }
 
     private mutating func addRehearsal() {
@@ -175,7 +177,7 @@ extension TextReport {
         let warnings = checks.map(\.verdict).filter { verdict in
             verdict.ruling == .warns && !(hasOnlyAlarms && verdict.name == Guard.sourceAnswers(nil).name)
         }.map(\.detail)
-        for text in HumanValue.merged(warnings) {
+        for text in record.subjects.joining(warnings) {
             page.prose(text, head: "warning: ", tone: .doubtful, indent: indent)
         }
     }
@@ -184,7 +186,7 @@ extension TextReport {
         let notes = shown.notes.filter {
             plannedNotes[shown.step.number]?.contains($0) != true && !record.hasEntry(for: $0)
         }
-        for note in style.isBrief ? StepNote.merged(notes) : notes {
+        for note in style.isBrief ? record.subjects.joining(notes) : notes {
             if note.isWarning {
                 page.prose(note.text, head: StepNote.warningLabel, tone: .doubtful, indent: indent)
             } else if !isNeedless(note, of: shown) {
