@@ -57,6 +57,7 @@ import YAMLSyntax
         cluster.endpoints = ["e"]
         cluster.statefulSet = "s"
         cluster.members[0].isReachable = true
+        cluster.members[0].urls = ["u"]
         cluster.members[0].worksOutOfReach = true
         cluster.members[0].dbQuota = 1
         cluster.members[0].raftIndex = 1
