@@ -12,11 +12,24 @@ inputs:
     type: boolean
     default: true
     description: Compare the members' data. Hashing pauses each member, so turn this off for frequent checks.
+  notify:
+    type: string
+    default: ""
+    description: The URL of a webhook to notify if the run does not succeed, or needs attention; none by default.
+  heartbeat:
+    type: string
+    default: ""
+    description: A URL to call after each successful run, so that a monitor notices if the runs stop; none by default.
   accept:
     type: list
     of: string
     default: []
     description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
+
+notify:
+  url: ${{ inputs.notify }}
+  on: [failed, refused, unreachable, locked, attention]
+  heartbeat: ${{ inputs.heartbeat }}
 
 accept: ${{ inputs.accept }}
 

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: etcd-playbook
-description: Scheduled backups and maintenance of etcd, with an alert when they stop
+description: Scheduled backups and maintenance of etcd, with alerts, and playbooks after each deployment
 type: application
 # Both are the version of the command.
 version: 0.10.0

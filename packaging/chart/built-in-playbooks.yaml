@@ -13,6 +13,8 @@ backup:
 check-control-plane:
   others: [prefix, wait]
 health-check:
+  notify: true
+  heartbeat: true
   others: [voters, compare_hashes, accept]
 kubeadm-weekly:
   folder: backups

@@ -13,7 +13,7 @@ kind: CronJob
 metadata: {name: etcd-weekly, namespace: etcd-playbook}
 spec:
   schedule: "30 2 * * 0"
-  timeZone: Etc/UTC
+  timeZone: UTC
   concurrencyPolicy: Forbid
   startingDeadlineSeconds: 3600
   successfulJobsHistoryLimit: 3
@@ -45,11 +45,15 @@ spec:
                 - --set
                 # The brackets are for IPv6, and do no harm with IPv4.
                 - endpoints=https://[$(NODE_IP)]:2379
+                - --wait-reachable
+                - 3m
                 - --yes
                 - --progress
                 - plain
               env:
                 - {name: NODE_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
+                - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+                - {name: ETCD_PLAYBOOK_POD_JOB, value: $(NAMESPACE)/etcd-weekly}
               resources:
                 requests: {cpu: 100m, memory: 128Mi}
               securityContext:

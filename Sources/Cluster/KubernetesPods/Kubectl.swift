@@ -2,7 +2,7 @@ package import PlaybookRecord
 import Synchronization
 import SystemTools
 
-/// The operator's kubectl, in the context and the namespace of a StatefulSet.
+/// The operator's kubectl, in the context and the namespace of a StatefulSet or a job.
 package struct Kubectl: Sendable {
     var name: StatefulSetName
     let environment: [String: String]
@@ -26,8 +26,12 @@ package struct Kubectl: Sendable {
     package func line(_ arguments: String...) -> String { CommandWords.line(words + arguments) }
 
     /// Returns the output of a command.
-    package func run(_ arguments: [String], within limit: Duration = .seconds(30)) async throws(Failure) -> [UInt8] {
-        try await output(of: words + arguments, within: limit)
+    ///
+    /// - Parameter code: an exit code of a command in a pod, after which its output still counts.
+    package func run(
+        _ arguments: [String], within limit: Duration = .seconds(30), tolerating code: Int32 = 0
+    ) async throws(Failure) -> [UInt8] {
+        try await output(of: words + arguments, within: limit, tolerating: code)
     }
 
     func result(_ arguments: [String]) async -> Result<[UInt8], Failure> {
@@ -42,7 +46,9 @@ package struct Kubectl: Sendable {
 
     private static let logIn = "; a login plugin cannot ask questions here, so run kubectl once by hand to log in"
 
-    private func output(of words: [String], within limit: Duration) async throws(Failure) -> [UInt8] {
+    private func output(
+        of words: [String], within limit: Duration, tolerating code: Int32 = 0
+    ) async throws(Failure) -> [UInt8] {
         let child: ChildProcess
         do throws(FileProblem) {
             var launch = ChildLaunch(collecting: words[0], Array(words.dropFirst()), environment: environment)
@@ -53,7 +59,7 @@ package struct Kubectl: Sendable {
         let collected = await child.collect(limit: 64 << 20, within: limit, isCancellable: true) { piece in
             errors.withLock { $0 = Array(($0 + piece).suffix(4000)) }
         }
-        if collected.end == .ended(.exited(0)) { return collected.output }
+        if [.ended(.exited(0)), .ended(.exited(code))].contains(collected.end) { return collected.output }
         let last = String(decoding: errors.withLock { $0 }, as: UTF8.self).split(whereSeparator: \.isNewline).last
         let cure =
             last?.contains("getting credentials") == true || collected.end != .ended(.exited(1)) ? Self.logIn : ""

@@ -43,7 +43,7 @@ extension StatefulSet {
 }
 
 /// A part of a manifest that is copied as it is.
-private enum Tree: Codable, Equatable {
+enum Tree: Codable, Equatable, Sendable {
     case text(String), number(Int64), flag(Bool?), list([Tree]), fields([String: Tree])
 
     subscript(name: String) -> Tree? { if case .fields(let fields) = self { fields[name] } else { nil } }

@@ -74,6 +74,7 @@ extension PlaybookJob {
             { await attempt(kind, opened, body) })
         var record = outcome.record.ended(by: signal)
         record.offerCommands(in: record.context ?? record.cluster?.context ?? namedContext)
+        pod?.adaptAdvice(of: &record)
         if await isTakenOver?(record) == true {
             collect?(record)
             return 0
@@ -265,6 +266,7 @@ extension PlaybookJob {
                 output.origin != nil && !output.isQuiet || options.events != nil
                 || ([output.format] + options.reports.map(\.format)).contains(.json)
             session.setting.host.stateDirectory = (try? state.folder(output))?.parent
+            session.setting.reporting.job = pod?.job
             session.setting.reporting.isFromCommandLine = output.origin != nil
             session.setting.consent.isOfCommand =
                 output.origin != nil || request.history != nil && KeptPlaybook.isKept(request.source.path)

@@ -30,6 +30,8 @@ package struct PlaybookJob: Sendable {
     let journal = OpenJournal()
     private let end: RunDeadline?
     private let lockTimeout: PlaybookDuration?
+    /// How long a new run waits for a cluster or a store that it cannot reach.
+    var contactTimeout: PlaybookDuration?
     /// Nil unless the job is a command of etcdctl.
     var lockWait: LockWait?
     /// The temporary copy for the playbook; nil if this is not a rehearsal.
@@ -59,6 +61,9 @@ package struct PlaybookJob: Sendable {
         let mode = !output.showsNotes && options.progress == .auto ? ProgressMode.none : options.progress
         progress = ProgressDisplay(output.console, mode.resolved(in: output.environment))
     }
+
+    /// Nil unless the manifest of a Kubernetes job has started this process.
+    var pod: JobPod? { JobPod(output.environment) }
 
     /// Makes and shows the plan.
     ///
@@ -157,7 +162,9 @@ package struct PlaybookJob: Sendable {
         var limited = prepared.setting
         limited.host.end = end
         limited.locking.wait = lockWait
-        var plan = await progress.during { [limited] in await Planner.plan(limited, waitingForLock: lockTimeout) }
+        var plan = await progress.during { [limited] in
+            await Planner.plan(limited, waitingForContact: contactTimeout, forLock: lockTimeout)
+        }
         await plan.refuseDeletions(through: prepared.emptiedLists, limited)
         if let clash = clash(plan, prepared) { return clash }
         if let stale = staleness(of: plan) {
@@ -193,8 +200,10 @@ package struct PlaybookJob: Sendable {
             // A new run would find the backups of this one, and may not be allowed to replace them.
             let resume = state.resumption(of: prepared.setting.runID)
             let name = CommandWords.quoted(prepared.setting.identity.name)
-            let help =
-                "add --confirm \(name) to later runs. To continue this run after its backups: \(resume) --confirm \(name)"
+            var help = "add --confirm \(name) to later runs"
+            if pod?.losesJournal != true {
+                help += ". To continue this run after its backups: \(resume) --confirm \(name)"
+            }
             plan.refusal = plan.refusal ?? StepFailure(.refused, objection.message, help: help, next: .confirm)
         } else if let objection {
             let record = Runner.refuse(plan, prepared.setting, because: objection)
@@ -296,7 +305,8 @@ package struct PlaybookJob: Sendable {
             setting.locking.lock = RunLockOptions(
                 timeout: lockTimeout, folder: (try? state.folder(output))?.runs, current: self.journal.lock)
         }
-        self.journal.resume = state.resumption(of: setting.runID)
+        let losesJournal = pod?.losesJournal == true
+        if !losesJournal { self.journal.resume = state.resumption(of: setting.runID) }
         defer { self.journal.resume = nil }
         let id = setting.runID
         let (_, record) = await both(
@@ -317,6 +327,7 @@ package struct PlaybookJob: Sendable {
         let hasJournal = access(journal.path, F_OK) == 0
         if record.verdict == .done || record.isShort || !hasJournal { try? state.folder(output).removePlaybook(of: id) }
         guard copied == nil, hasJournal, !record.isShort else { return Outcome(record: record) }
+        if losesJournal { return Outcome(record: record, next: NextStep(withoutJournalAfter: record)) }
         return Outcome(
             record: record,
             next: NextStep(

@@ -29,7 +29,7 @@ package struct SeveralClusters: Sendable {
     struct Runs: Sendable {
         /// See ``TypedRun/hasSnapshot``.
         let hasSnapshot: @Sendable (_ context: String) async -> Bool
-        let retry: ScheduledRetry
+        let exit: ScheduledExit
     }
 
     private let contexts: [ContextChoice]
@@ -109,9 +109,9 @@ package struct SeveralClusters: Sendable {
             output.show(error)
             return record.exitCode == 0 ? error.verdict.exitCode : record.exitCode
         }
-        guard record.exitCode != 0 else { return signal.map { 128 + $0 } ?? 0 }
+        if record.exitCode == 0, let signal { return 128 + signal }
         let reports = record.clusters.compactMap(\.report)
-        return options.runs?.retry.exitCode(record.exitCode, after: reports, output) ?? record.exitCode
+        return options.runs?.exit.exitCode(record.exitCode, after: reports, output) ?? record.exitCode
     }
 
     private func runAll() async -> ClustersRecord {

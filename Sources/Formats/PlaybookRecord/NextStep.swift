@@ -44,6 +44,13 @@ package struct NextStep: Sendable {
             lines.append("It has failed in the same way before. If you cannot fix the cause, run the playbook again.")
         }
     }
+
+    /// The same for a run whose journal ends with its pod.
+    package init?(withoutJournalAfter record: RunRecord) {
+        guard record.verdict.mayBeResumed, record.verdict != .failed || record.error != nil else { return nil }
+        resume = nil
+        lines = ["The journal ends with this pod. When the cause is fixed, start the job again."]
+    }
 }
 
 extension RunRecord {

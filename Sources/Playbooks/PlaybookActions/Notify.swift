@@ -11,15 +11,15 @@ struct Notify: Action, AcceptsStandIns {
     static let summary = "Send a message about the run to a webhook."
     static let discussion = """
         The step sends a POST request with a JSON object: text (the message, or a summary), playbook, run, \
-        cluster, context, failed, and the steps that have ended, each with number, title, action, status, changed and \
+        cluster, context, job (in a pod of the Helm chart), failed, and the steps that have ended, each with number, title, action, status, changed and \
         error. Outputs of steps are not included, and known secrets are removed. What you write in message, and its inputs, \
         are sent as they are. In other values, &, < and > are escaped and mentions such as @channel are broken, \
         because they can come from the cluster. body: replaces the whole object; if it is JSON, \
         values inside its strings are escaped, and json(value) writes a whole value. \
-        Every response except 2xx fails the step. Redirects are not followed, and proxy variables of the \
-        environment are not used. After a lost connection, a retry can deliver the message twice.
+        Every response except 2xx fails the step. Redirects are not followed. The request uses the proxy \
+        in http_proxy or https_proxy, unless no_proxy lists the host. After a lost connection, a retry can deliver the message twice.
 
-        If the run matters more than the message, set on-failure: continue. To be notified when runs end, even if \
+        A summary is shortened to 2,000 characters. If the run matters more than the message, set on-failure: continue. To be notified when runs end, even if \
         they never start, use notify: at the top of the playbook instead. If the URL is a secret itself, set it \
         with secret-url. A plan sends nothing.
         """
@@ -95,11 +95,13 @@ package struct Notification {
         self.message = message
     }
 
-    /// - Parameter redact: removes known secrets from text.
-    package init(_ record: RunRecord, redact: @escaping @Sendable (String) -> String) {
+    /// - Parameters:
+    ///   - job: the Kubernetes job that has started the run.
+    ///   - redact: removes known secrets from text.
+    package init(_ record: RunRecord, job: String? = nil, redact: @escaping @Sendable (String) -> String) {
         report = ReportSoFar(
             playbook: record.playbook, run: record.run.id, cluster: record.cluster?.id,
-            context: record.context ?? record.cluster?.context, steps: record.steps, redact: redact)
+            context: record.context ?? record.cluster?.context, job: job, steps: record.steps, redact: redact)
         message = nil
         end = (record.verdict, record.error)
         isRehearsal = record.rehearsal != nil
@@ -120,6 +122,7 @@ package struct Notification {
         if !alerts.isEmpty { members.append(("attention", .array(alerts.map(entry)))) }
         if let cluster = report.cluster { members.append(("cluster", string(cluster))) }
         if let context { members.append(("context", string(context))) }
+        if let job = report.job { members.append(("job", string(job))) }
         if isRehearsal { members.append(("rehearsal", .bool(true))) }
         members.append(("steps", .array(steps.map(step))))
         return JSONValue.object(members).line
@@ -127,7 +130,7 @@ package struct Notification {
 
     /// Secrets are removed before a part is escaped, because they would not be recognised afterwards.
     private var text: String {
-        let parts = message?.parts ?? [ChatMessage.Part(lines.joined(separator: "\n"), isForeign: true)]
+        guard let parts = message?.parts else { return ChatText.fitting(lines.map(report.redact)) }
         return parts.map { $0.isForeign ? ChatText.of(report.redact($0.text)) : $0.text }.joined()
     }
 
@@ -157,7 +160,8 @@ package struct Notification {
 
     private var summary: String {
         let name = report.playbook.name.isEmpty ? report.playbook.path : report.playbook.name
-        let playbook = (isRehearsal ? "rehearsal of \(name)" : name) + (context.map { " (\($0))" } ?? "")
+        let job = report.job.map { "\($0): " } ?? ""
+        let playbook = job + (isRehearsal ? "rehearsal of \(name)" : name) + (context.map { " (\($0))" } ?? "")
         if let end, let error = end.error { return "\(playbook): \(end.verdict.rawValue): \(error.message)" }
         let failed = steps.filter { [.failed, .refused, .unknown].contains($0.status) }
         let changed = steps.count(where: \.changed)
@@ -178,6 +182,35 @@ enum ChatText {
         let mentions = groups.map { ("@\($0)", "@\(gap)\($0)") }
         return (entities + [("](", "]\(gap)(")] + mentions).reduce(text) { $0.replacingBytes(of: $1.0, with: $1.1) }
     }
+
+    /// The escaped lines, shortened so that every chat server accepts them. The longest lines are cut first, so that a
+    /// long error does not displace the entries after it.
+    static func fitting(_ lines: [String]) -> String {
+        let whole = lines.map(of).joined(separator: "\n")
+        guard whole.utf16.count > limit else { return whole }
+        let shown = Array(lines.prefix(mostLines))
+        let rest = lines.count - shown.count
+        let note = "(Shortened\(rest > 0 ? ", without \(rest) more lines" : ""). The run's output has the whole text.)"
+        let lengths = shown.map { of($0).utf16.count }
+        let room = limit - note.utf16.count - shown.count
+        let width = (1...room).last { width in lengths.reduce(0) { $0 + min($1, width) } <= room } ?? 1
+        return (shown.map { of($0, within: width) } + [note]).joined(separator: "\n")
+    }
+
+    /// A line is cut before it is escaped, so that no entity is split.
+    private static func of(_ line: String, within width: Int) -> String {
+        let whole = of(line)
+        guard whole.utf16.count > width else { return whole }
+        var kept = line.unicodeScalars.prefix(width)
+        while case let excess = of(String(kept)).utf16.count + 1 - width, excess > 0, !kept.isEmpty {
+            kept = kept.dropLast(max(excess / "&amp;".count, 1))
+        }
+        return of(String(kept)) + "…"
+    }
+
+    /// Discord's limit, which is the lowest.
+    private static let limit = 2000
+    private static let mostLines = 12
 
     /// An invisible space, at which a server does not see a mention or a link.
     private static let gap = "\u{200B}"

@@ -54,7 +54,9 @@ package struct Webhook: Sendable, Hashable, Codable {
         _ method: HTTPMethod, _ fields: [HTTPField], _ body: [UInt8]
     ) async throws(StepFailure) -> Int64 {
         guard let target = WebhookURL(text: url) else { throw .unusableURL }
-        let headers = fields + (token.map { [HTTPField("authorization", "Bearer \($0)")] } ?? [])
+        // Discord and some firewalls block a request without it.
+        var headers = fields + [HTTPField("user-agent", "etcd-playbook")]
+        if let token { headers.append(HTTPField("authorization", "Bearer \(token)")) }
         let origin = HTTPOrigin(usesTLS: target.usesTLS, host: target.host, port: target.port)
         let request = HTTPRequest(
             method, origin, target.path, fields: headers, deadline: .now + timeout, maxBodyBytes: 1 << 16)

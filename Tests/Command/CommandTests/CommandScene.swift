@@ -125,6 +125,7 @@ struct CommandScene {
             ],
             "snapshot export": [Use("snapshot export secret.age --to keys.json \(key)", writes: "keys.json")],
             "snapshot list": [Use("snapshot list place")],
+            "snapshot fetch": [Use("snapshot fetch shop/backup etcd.db --to plain.db", code: 73)],
             "snapshot changes": [Use("snapshot changes place --prefix app/ \(key)")],
             "diff": [Use("diff secret.age --values \(key)")],
             "undelete": [Use("undelete --prefix app/ --from secret.age --yes \(key)")],

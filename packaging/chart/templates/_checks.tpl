@@ -3,6 +3,12 @@
 {{- if not .Values.image.repository -}}
   {{- fail "This copy of the chart names no image. Set image.repository to the repository that has your image." -}}
 {{- end -}}
+{{- if regexMatch "^v?0\\.[0-9]\\." (.Values.image.tag | default "") -}}
+  {{- fail (printf "The image %s lacks flags that this chart passes, so each run would fail. Remove image.tag, or set it to 0.10.0 or later." .Values.image.tag) -}}
+{{- end -}}
+{{- if and .Values.etcd.controlPlane (eq (toString .Values.fixedUser) "false") -}}
+  {{- fail "The pods of a control plane must run as root to read etcd's keys. Remove fixedUser=false." -}}
+{{- end -}}
 {{- include "etcd-playbook.checkCluster" .Values.etcd -}}
 {{- include "etcd-playbook.checkPlace" .Values -}}
 {{- range $name, $_ := .Values.env -}}
@@ -16,6 +22,10 @@
 {{- end -}}
 {{- $heartbeats := dict -}}
 {{- range $job := $jobs -}}
+  {{- if and $job.afterDeploy (hasKey $jobs (printf "%s-hook" $job.id)) -}}
+    {{- fail (printf "After a deployment, the job %s runs as %s-hook, so it would share a folder with the job of that name. Rename one of them." $job.id $job.id) -}}
+  {{- end -}}
+  {{- include "etcd-playbook.checkFiles" (dict "job" $job "root" $) -}}
   {{- include "etcd-playbook.checkPlaybook" (dict "job" $job "root" $) -}}
   {{- include "etcd-playbook.checkJob" (dict "job" $job "root" $) -}}
   {{- with $job.heartbeat -}}
@@ -54,67 +64,17 @@
 {{- end -}}
 {{- end -}}
 
-{{- define "etcd-playbook.checkPlaybook" -}}
-{{- $job := .job -}}
-{{- $builtIn := .root.Files.Get "built-in-playbooks.yaml" | fromYaml -}}
-{{- if not $job.playbookText -}}
-  {{- if not (hasKey $builtIn $job.playbook) -}}
-    {{- fail (printf "The chart cannot schedule a built-in playbook %q. Set jobs.%s.playbook to one of %s, or pass your own as playbookText." $job.playbook $job.id (keys $builtIn | sortAlpha | join ", ")) -}}
-  {{- end -}}
-{{- else if $job.playbook -}}
-  {{- fail (printf "jobs.%s has both playbook and playbookText. Remove one of them." $job.id) -}}
-{{- else -}}
-  {{- $playbook := fromYaml $job.playbookText -}}
-  {{- if not $playbook.steps -}}
-    {{- fail (printf "jobs.%s.playbookText is not a playbook with steps. Check the file with etcd-playbook validate, and pass it with --set-file." $job.id) -}}
-  {{- end -}}
-  {{- if and (kindIs "map" $playbook.notify) (regexMatch "://" (toJson (pick $playbook.notify "url" "heartbeat"))) -}}
-    {{- fail (printf "jobs.%s.playbookText has a URL under notify, which would be readable in a ConfigMap. Declare the inputs notify and heartbeat, which the chart sets from Secrets." $job.id) -}}
-  {{- end -}}
-  {{- include "etcd-playbook.checkSteps" (dict "steps" $playbook.steps "job" $job "builtIn" $builtIn "encrypts" .root.Values.backups.encryptFor) -}}
-{{- end -}}
-{{- end -}}
-
-{{/* Each step of the operator's playbook that saves a backup must use the job's folder and the release's keys. */}}
-{{- define "etcd-playbook.checkSteps" -}}
-{{- range $step := .steps -}}
-  {{- $arguments := dict -}}
-  {{- if has $step.action (list "snapshot" "export") -}}
-    {{- $arguments = dict "folder" "to" "keys" "encrypt-for" -}}
-  {{- else if $step.include -}}
-    {{- $called := trimPrefix "built-in:" $step.include -}}
-    {{- if not (hasKey $.builtIn $called) -}}
-      {{- fail (printf "jobs.%s.playbookText includes %s, but a job has only one file, and can call only these built-in playbooks: %s. Copy the steps into the playbook." $.job.id $step.include (keys $.builtIn | sortAlpha | join ", ")) -}}
-    {{- end -}}
-    {{- $arguments = dict "folder" (get $.builtIn $called).folder "keys" "encrypt_for" -}}
-  {{- end -}}
-  {{- if $arguments.folder -}}
-    {{- $with := $step.with | default dict -}}
-    {{- $target := get $with $arguments.folder | toString -}}
-    {{- if or (not $.job.folder) (not (regexMatch "^\\$\\{\\{ *inputs\\.(second_)?folder *\\}\\}(/|$)" $target)) (contains "/.." $target) -}}
-      {{- fail (printf "A step of jobs.%s.playbookText saves a backup outside the job's folder. Declare the input folder, and begin the step's argument %q with ${{ inputs.folder }}." $.job.id $arguments.folder) -}}
-    {{- end -}}
-    {{- if and $.encrypts (not (regexMatch "^\\$\\{\\{ *inputs\\.encrypt_for *\\}\\}$" (get $with $arguments.keys | toString))) -}}
-      {{- fail (printf "A step of jobs.%s.playbookText would ignore backups.encryptFor. Declare the input encrypt_for, and set the step's argument %q to ${{ inputs.encrypt_for }}." $.job.id $arguments.keys) -}}
-    {{- end -}}
-  {{- end -}}
-  {{- range $group := list $step.block $step.rescue $step.always -}}
-    {{- if kindIs "map" $group -}}
-      {{- $group = $group.steps -}}
-    {{- end -}}
-    {{- include "etcd-playbook.checkSteps" (set (omit $ "steps") "steps" $group) -}}
-  {{- end -}}
-{{- end -}}
-{{- end -}}
-
 {{- define "etcd-playbook.checkJob" -}}
 {{- $job := .job -}}
 {{- $backups := .root.Values.backups -}}
-{{- if not $job.schedule -}}
-  {{- fail (printf "The job %s has no schedule. Set jobs.%s.schedule, as in \"30 2 * * 0\"." $job.id $job.id) -}}
+{{- if not (or $job.schedule $job.afterDeploy) -}}
+  {{- fail (printf "The job %s has no schedule. Set jobs.%s.schedule, as in \"30 2 * * 0\", or jobs.%s.afterDeploy=true." $job.id $job.id $job.id) -}}
+{{- end -}}
+{{- if and $job.context (not .root.Values.etcd.endpoints) -}}
+  {{- fail (printf "The context of the job %s needs the addresses of the members. List them in etcd.endpoints." $job.id) -}}
 {{- end -}}
 {{- if gt (len $job.name) 52 -}}
-  {{- fail (printf "The name of the CronJob %s has more than 52 characters. Shorten the name of the release or of the job." $job.name) -}}
+  {{- fail (printf "The name of the CronJob %s has more than 52 characters. Shorten the name of the job, or set fullnameOverride." $job.name) -}}
 {{- end -}}
 {{- if $job.folder -}}
   {{- if not (or $backups.bucket $backups.claim $backups.node) -}}
@@ -128,19 +88,37 @@
   {{- fail (printf "The playbook of the job %s has no input heartbeat, so it would never call the URL. Use alert.enabled, or pass a playbook with that input as playbookText." $job.id) -}}
 {{- end -}}
 {{- range $name, $_ := $job.inputs -}}
-  {{- if and $job.folder (has $name (list "folder" $job.takes.folder)) -}}
-    {{- fail (printf "jobs.%s.inputs.%s would scatter the backups, and two jobs in one folder would delete each other's files. Remove it: each job gets its own folder of the place in backups." $job.id $name) -}}
-  {{- else if eq $name "encrypt_for" -}}
-    {{- fail (printf "jobs.%s.inputs.encrypt_for would replace the release's encryption. Set backups.encryptFor instead." $job.id) -}}
-  {{- else if has $name (list "notify" "heartbeat") -}}
-    {{- fail (printf "jobs.%s.inputs.%s would be readable in the CronJob. Put the URL into a Secret, and set %s.secret." $job.id $name (ternary "webhook" (printf "jobs.%s.heartbeat" $job.id) (eq $name "notify"))) -}}
-  {{- else if not (or $job.playbookText (has $name $job.takes.others)) -}}
+  {{- include "etcd-playbook.checkInput" (dict "job" $job "name" $name "where" (printf "jobs.%s.inputs.%s" $job.id $name)) -}}
+  {{- if not (or $job.main (has $name $job.takes.others)) -}}
     {{- fail (printf "The playbook %s has no input %q, so each run would fail. In jobs.%s.inputs, you can set %s." $job.playbook $name $job.id (join ", " $job.takes.others)) -}}
+  {{- end -}}
+{{- end -}}
+{{- range $path := $job.inputFiles -}}
+  {{- if not (hasKey $job.files (clean $path)) -}}
+    {{- fail (printf "jobs.%s.inputFiles lists %s, which is not among its files. Add it to jobs.%s.files." $job.id $path $job.id) -}}
+  {{- end -}}
+  {{- $inputs := get $job.files (clean $path) | fromYaml -}}
+  {{- if $inputs.Error -}}
+    {{- fail (printf "The file %s of the job %s is not a YAML mapping of inputs. Check it with etcd-playbook validate --inputs." $path $job.id) -}}
+  {{- end -}}
+  {{- range $name, $_ := $inputs -}}
+    {{- include "etcd-playbook.checkInput" (dict "job" $job "name" $name "where" (printf "The input %s in the file %s" $name $path)) -}}
   {{- end -}}
 {{- end -}}
 {{- range $job.args -}}
   {{- if regexMatch "^--(set|inputs|user)(=|$)" . -}}
-    {{- fail (printf "jobs.%s.args has %s, which would bypass the checks of the chart. Set jobs.%s.inputs, or etcd.user and etcd.password." $job.id (regexFind "^--[a-z]+" .) $job.id) -}}
+    {{- fail (printf "jobs.%s.args has %s, which would bypass the checks of the chart. Set jobs.%s.inputs or inputFiles, or etcd.user and etcd.password." $job.id (regexFind "^--[a-z]+" .) $job.id) -}}
   {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Refuses an input that the chart sets itself. */}}
+{{- define "etcd-playbook.checkInput" -}}
+{{- if and .job.folder (has .name (list "folder" .job.takes.folder)) -}}
+  {{- fail (printf "%s would scatter the backups, and two jobs in one folder would delete each other's files. Remove it: each job gets its own folder of the place in backups." .where) -}}
+{{- else if eq .name "encrypt_for" -}}
+  {{- fail (printf "%s would replace the release's encryption. Set backups.encryptFor instead." .where) -}}
+{{- else if has .name (list "notify" "heartbeat") -}}
+  {{- fail (printf "%s would be readable in the cluster. Put the URL into a Secret, and set %s.secret." .where (ternary "webhook" (printf "jobs.%s.heartbeat" .job.id) (eq .name "notify"))) -}}
 {{- end -}}
 {{- end -}}

@@ -2,17 +2,40 @@
 The enabled jobs as JSON, by their names in the values. Beside its values, each job has:
 
   id       its name in the values
-  name     the name of its CronJob
+  name     the name of its CronJob and its ConfigMap
+  files    also its playbookText, with clean paths
+  main     the path of its own playbook among them; empty for a built-in one
   takes    the inputs that the chart sets, as in built-in-playbooks.yaml
   folder   where it keeps its backups; empty if it saves none
+  subpath  the part of that folder below the place
+
+With --reuse-values, an upgrade has the defaults of the earlier chart. So the templates repeat the default of each value
+that was added after 0.9.0.
 */}}
 {{- define "etcd-playbook.jobs" -}}
 {{- $jobs := dict -}}
-{{- range $id, $values := .Values.jobs -}}
+{{- range $id, $values := ternary .Values.jobs dict (ne (toString .Values.enabled) "false") -}}
   {{- if and (not (kindIs "invalid" $values)) (dig "enabled" true ($values | default dict)) -}}
-    {{- $job := merge (deepCopy $values) (dict "id" $id "name" (printf "%s-%s" $.Release.Name $id) "timeout" "2h") -}}
+    {{- $name := printf "%s-%s" (include "etcd-playbook.fullname" $) $id -}}
+    {{- $job := merge (deepCopy $values) (dict "id" $id "name" $name "timeout" "2h") -}}
+    {{- $_ := set $job "suspend" (or $job.suspend $.Values.suspend false) -}}
+    {{- $files := dict -}}
+    {{- range $path, $text := $job.files -}}
+      {{- if kindIs "string" $text -}}
+        {{- $_ := set $files (clean $path) $text -}}
+      {{- end -}}
+    {{- end -}}
+    {{- $_ := set $job "workingDir" (ternary "/" "/own" (empty (or $files $job.secretFiles))) -}}
+    {{- $main := "" -}}
     {{- if $job.playbookText -}}
-      {{- $_ := set $job "takes" (include "etcd-playbook.ownInputs" $job | fromJson) -}}
+      {{- $main = printf "%s.yaml" $id -}}
+      {{- $_ := set $files $main $job.playbookText -}}
+    {{- else if hasKey $files (clean ($job.playbook | default "")) -}}
+      {{- $main = clean $job.playbook -}}
+    {{- end -}}
+    {{- $_ := set (set $job "files" $files) "main" $main -}}
+    {{- if $main -}}
+      {{- $_ := set $job "takes" (include "etcd-playbook.ownInputs" (get $files $main) | fromJson) -}}
     {{- else -}}
       {{- $_ := set $job "playbook" ($job.playbook | default $id) -}}
       {{- $_ := set $job "takes" (get ($.Files.Get "built-in-playbooks.yaml" | fromYaml) $job.playbook | default dict) -}}
@@ -20,7 +43,8 @@ The enabled jobs as JSON, by their names in the values. Beside its values, each 
     {{- $_ := set $job "folder" "" -}}
     {{- if $job.takes.folder -}}
       {{- $place := $.Values.backups.bucket | default (include "etcd-playbook.backupsMount" $.Values.backups) | trimSuffix "/" -}}
-      {{- $_ := set $job "folder" (printf "%s/%s/%s" $place $.Release.Namespace $job.name) -}}
+      {{- $_ := set $job "subpath" (printf "%s/%s-%s" $.Release.Namespace (include "etcd-playbook.folderPrefix" $) $id) -}}
+      {{- $_ := set $job "folder" (printf "%s/%s" $place $job.subpath) -}}
     {{- end -}}
     {{- if $job.heartbeat -}}
       {{- $_ := merge $job.heartbeat (dict "key" "heartbeat") -}}
@@ -31,14 +55,51 @@ The enabled jobs as JSON, by their names in the values. Beside its values, each 
 {{- toJson $jobs -}}
 {{- end -}}
 
+{{/*
+A job as it runs after a deployment, as JSON. Its backups have their own folder. Otherwise a busy day would push out the
+nightly backups, and a run that cannot alert would use up the news of a mass deletion. The heartbeat of a schedule must
+not be called by other runs.
+*/}}
+{{- define "etcd-playbook.hook" -}}
+{{- $hook := merge (dict "isHook" true "name" (printf "%s-hook" .name) "configMap" .name) (deepCopy .) -}}
+{{- if .folder -}}
+  {{- $_ := set (set $hook "folder" (printf "%s-hook" .folder)) "subpath" (printf "%s-hook" .subpath) -}}
+{{- end -}}
+{{- toJson (ternary $hook (omit $hook "heartbeat") (empty .schedule)) -}}
+{{- end -}}
+
+{{/* How the name of each object begins. As a dependency, the bare name of the release belongs to the parent. */}}
+{{- define "etcd-playbook.fullname" -}}
+{{- $isDependency := contains "/charts/" .Template.BasePath -}}
+{{- .Values.fullnameOverride | default (ternary (printf "%s-%s" .Release.Name (kebabcase .Chart.Name)) .Release.Name $isDependency) -}}
+{{- end -}}
+
+{{/* The same for the folders of backups. Only under an alias can a release have this chart twice. */}}
+{{- define "etcd-playbook.folderPrefix" -}}
+{{- if or .Values.fullnameOverride (ne .Chart.Name "etcd-playbook") -}}
+  {{- include "etcd-playbook.fullname" . -}}
+{{- else -}}
+  {{- .Release.Name -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The key of a job's file in its ConfigMap, where a slash is not allowed. It gets the job and the path. */}}
+{{- define "etcd-playbook.fileKey" -}}
+{{- if eq (last .) (first .).main -}}
+  playbook.yaml
+{{- else -}}
+  {{- printf "%s-%s" (sha256sum (last .) | trunc 12) (regexReplaceAll "[^A-Za-z0-9._-]" (base (last .)) "_" | trunc 200) -}}
+{{- end -}}
+{{- end -}}
+
 {{/* Where a pod has the claim or the node's directory. The latter keeps its path, so that the log names real files. */}}
 {{- define "etcd-playbook.backupsMount" -}}
 {{- ternary "/backups" .path (empty .node) -}}
 {{- end -}}
 
-{{/* Which of the chart's inputs the playbookText of a job declares, as JSON. */}}
+{{/* Which of the chart's inputs the text of a playbook declares, as JSON. */}}
 {{- define "etcd-playbook.ownInputs" -}}
-{{- $declared := (fromYaml .playbookText).inputs | default dict -}}
+{{- $declared := (fromYaml .).inputs | default dict -}}
 {{- $takes := dict "folder" (ternary "folder" "" (hasKey $declared "folder")) -}}
 {{- range list "encrypt_for" "notify" "heartbeat" -}}
   {{- $_ := set $takes . (hasKey $declared .) -}}

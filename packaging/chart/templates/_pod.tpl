@@ -9,9 +9,25 @@
 {{- if and $job.takes.encrypt_for .root.Values.backups.encryptFor -}}
   {{- $_ := set $inputs "encrypt_for" .root.Values.backups.encryptFor -}}
 {{- end -}}
-{{- $args := list "run" (ternary (printf "/playbooks/%s.yaml" $job.playbook) (printf "/own/%s.yaml" $job.id) (empty $job.playbookText)) -}}
+{{- $args := list "run" (ternary (printf "/playbooks/%s.yaml" $job.playbook) (printf "/own/%s" $job.main) (empty $job.main)) -}}
+{{- range $job.inputFiles -}}
+  {{- $args = concat $args (list "--inputs" (printf "/own/%s" (clean .))) -}}
+{{- end -}}
+{{- with $job.context -}}
+  {{- $args = concat $args (list "--context" .) -}}
+{{- end -}}
 {{- range $name, $value := $inputs -}}
   {{- $args = concat $args (list "--set" (printf "%s=%s" $name (ternary $value (toRawJson $value) (kindIs "string" $value)))) -}}
+{{- end -}}
+{{- /* Helm waits five minutes for a hook. The job's own args replace these limits. */ -}}
+{{- range $flag, $limit := dict "--wait-reachable" "3m" "--lock-timeout" (ternary "30m" "90s" (empty $job.isHook)) -}}
+  {{- if not (regexMatch (printf "(^| )%s[ =]" $flag) (join " " ($job.args | default list))) -}}
+    {{- $args = concat $args (list $flag $limit) -}}
+  {{- end -}}
+{{- end -}}
+{{- /* Only the exit code reaches Prometheus. In a hook, it would fail the release. */ -}}
+{{- if and .root.Values.alert.enabled (not $job.isHook) -}}
+  {{- $args = append $args "--fail-on-attention" -}}
 {{- end -}}
 {{- /* Kubernetes would replace $(NAME) by a variable, which may be a secret. */ -}}
 {{- range concat $args (list "--yes" "--progress" "plain") ($job.args | default list) }}
@@ -21,6 +37,14 @@
 
 {{- define "etcd-playbook.env" -}}
 {{- $etcd := .root.Values.etcd -}}
+- {name: ETCD_PLAYBOOK_POD_JOB, value: {{ printf "%s/%s" .root.Release.Namespace .job.name | quote }}}
+- {name: ETCD_PLAYBOOK_POD_JOURNAL, value: temporary}
+{{- if and .job.folder (not .root.Values.backups.bucket) }}
+- {name: ETCD_PLAYBOOK_POD_FOLDER, value: {{ .job.folder | quote }}}
+{{- end }}
+{{- if .job.context }}
+- {name: XDG_CONFIG_HOME, value: /own-context}
+{{- end }}
 {{- if $etcd.endpoints }}
 - {name: ETCDCTL_ENDPOINTS, value: {{ join "," $etcd.endpoints | quote }}}
 {{- else }}
@@ -68,8 +92,18 @@
 {{- if and .job.folder (not .root.Values.backups.bucket) }}
 - {name: backups, mountPath: {{ include "etcd-playbook.backupsMount" .root.Values.backups | quote }}}
 {{- end }}
-{{- if .job.playbookText }}
-- {name: playbook, mountPath: /own/{{ .job.id }}.yaml, subPath: playbook.yaml, readOnly: true}
+{{- if eq .job.workingDir "/own" }}
+{{- if .job.files }}
+- {name: playbook, mountPath: /own, readOnly: true}
+{{- end }}
+{{- else if .job.main }}
+- {name: playbook, mountPath: /own/{{ .job.main }}, subPath: {{ .job.main }}, readOnly: true}
+{{- end }}
+{{- range $folder, $_ := .job.secretFiles }}
+- {name: secrets-{{ sha256sum $folder | trunc 12 }}, mountPath: {{ printf "/own/%s" (clean $folder) | quote }}, readOnly: true}
+{{- end }}
+{{- if .job.context }}
+- {name: context, mountPath: /own-context/etcd-playbook, readOnly: true}
 {{- end }}
 {{- with .root.Values.extraVolumeMounts }}
 {{ toYaml . }}
@@ -102,8 +136,21 @@
 {{- else if and .job.folder $values.backups.node }}
 - {name: backups, hostPath: {path: {{ $values.backups.path | quote }}, type: DirectoryOrCreate}}
 {{- end }}
-{{- if .job.playbookText }}
-- {name: playbook, configMap: {name: {{ .job.name }}}}
+{{- $configMap := .job.configMap | default .job.name }}
+{{- if .job.files }}
+- name: playbook
+  configMap:
+    name: {{ $configMap }}
+    items:
+      {{- range $path, $_ := .job.files }}
+      - {key: {{ include "etcd-playbook.fileKey" (list $.job $path) }}, path: {{ quote $path }}}
+      {{- end }}
+{{- end }}
+{{- range $folder, $secret := .job.secretFiles }}
+- {name: secrets-{{ sha256sum $folder | trunc 12 }}, secret: {secretName: {{ quote $secret }}, defaultMode: {{ 0440 }}}}
+{{- end }}
+{{- if .job.context }}
+- {name: context, configMap: {name: {{ $configMap }}, items: [{key: contexts.yaml, path: contexts.yaml}]}}
 {{- end }}
 {{- with $values.extraVolumes }}
 {{ toYaml . }}
@@ -126,19 +173,28 @@ securityContext:
   runAsGroup: 0
   {{- else }}
   runAsNonRoot: true
+  {{- if ne (toString $values.fixedUser) "false" }}
   runAsUser: 10001
   runAsGroup: 10001
   fsGroup: 10001
+  {{- end }}
   {{- /* Otherwise each start would let the group read and write the earlier backups. */}}
   fsGroupChangePolicy: OnRootMismatch
   {{- end }}
 nodeSelector: {{ toJson $selector }}
 tolerations: {{ toJson $tolerations }}
+{{- $affinity := deepCopy ($values.affinity | default dict) }}
 {{- if and .job.folder $values.backups.node }}
-affinity:
-  nodeAffinity:
-    requiredDuringSchedulingIgnoredDuringExecution:
-      nodeSelectorTerms:
-        - matchFields: [{key: metadata.name, operator: In, values: [{{ $values.backups.node | quote }}]}]
+  {{- /* A pod needs to match only one of the terms, so each of them gets the node. */}}
+  {{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
+  {{- $node := dict "key" "metadata.name" "operator" "In" "values" (list $values.backups.node) }}
+  {{- $terms := dig "nodeAffinity" $required "nodeSelectorTerms" list $affinity | default (list dict) }}
+  {{- range $term := $terms }}
+    {{- $_ := set $term "matchFields" (append ($term.matchFields | default list) $node) }}
+  {{- end }}
+  {{- $_ := set $affinity "nodeAffinity" (set ($affinity.nodeAffinity | default dict) $required (dict "nodeSelectorTerms" $terms)) }}
+{{- end }}
+{{- with $affinity }}
+affinity: {{ toJson . }}
 {{- end }}
 {{- end -}}

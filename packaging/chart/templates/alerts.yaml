@@ -1,21 +1,49 @@
-{{- if .Values.alert.enabled }}
+{{- $scheduled := list }}
+{{- range $job := include "etcd-playbook.jobs" . | fromJson }}
+{{- if $job.schedule }}
+{{- $scheduled = append $scheduled $job }}
+{{- end }}
+{{- end }}
+{{- if and .Values.alert.enabled $scheduled }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ .Release.Name | quote }}
+  name: {{ include "etcd-playbook.fullname" . | quote }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- merge (deepCopy .Values.alert.ruleLabels) (include "etcd-playbook.labels" . | fromYaml) | toYaml | nindent 4 }}
 spec:
   groups:
     - name: etcd-playbook
       rules:
-        {{- range $job := include "etcd-playbook.jobs" . | fromJson }}
-        {{- if $job.schedule }}
+        {{- range $job := $scheduled }}
         {{- $namespace := $.Release.Namespace }}
         {{- $selector := printf "{namespace=%q, cronjob=%q}" $namespace $job.name }}
         {{- /* A job that has never succeeded counts from its creation. */}}
         {{- $since := printf "max(kube_cronjob_status_last_successful_time%s) or max(kube_cronjob_created%s)" $selector $selector }}
         {{- $labels := merge (dict "namespace" $namespace "cronjob" $job.name) $.Values.alert.labels }}
+        {{- $success := printf "(max(kube_cronjob_status_last_successful_time%s) or vector(0))" $selector }}
+        {{- $failure := printf `kube_job_failed{namespace=%q, condition="true"}` $namespace }}
+        {{- $owner := printf `kube_job_owner{namespace=%q, owner_kind="CronJob", owner_name=%q}` $namespace $job.name }}
+        {{- $failed := printf "(%s == 1 and on (job_name) %s)" $failure $owner }}
+        - alert: EtcdPlaybookJobNeedsAttention
+          {{- /*
+          1. A run has failed since the last success, also one that was started by hand.
+          2. A run has failed in the last 15 minutes. The next run of a frequent job must not hide an event.
+          3. The last scheduled run has not succeeded, and its Job has been deleted.
+          */}}
+          expr: |-
+            (max(kube_job_created{namespace={{ quote $namespace }}} and on (job_name) {{ $failed }}) >= {{ $success }})
+            or count({{ $failed }} unless on (job_name) max_over_time({{ $failure }}[1h] offset 15m) == 1)
+            or (max(kube_cronjob_status_last_schedule_time{{ $selector }}) > {{ $success }} and max(kube_cronjob_status_active{{ $selector }}) == 0)
+          for: 2m
+          labels: {{ toJson $labels }}
+          annotations:
+            summary: The etcd job {{ $namespace }}/{{ $job.name }} has failed or needs attention.
+            description: >-
+              The cause and the next step are in the log of its last failed run. Find that run with
+              "kubectl -n {{ $namespace }} get jobs", and read "kubectl -n {{ $namespace }} logs job/NAME". If there is
+              no log, describe the job. A run with exit code 6 has done its work, but has found trouble such as a dead
+              member or a mass deletion. This alert ends after a calm run, so read the log even if it has ended.
         - alert: EtcdPlaybookJobOverdue
           expr: {{ printf "time() - (%s) > %s" $since (include "etcd-playbook.overdueSeconds" $job) | quote }}
           for: 5m
@@ -23,7 +51,8 @@ spec:
           annotations:
             summary: The etcd job {{ $namespace }}/{{ $job.name }} is overdue.
             description: >-
-              It has not succeeded for {{ "{{ $value | humanizeDuration }}" }}. Read the log of its last pod. If there is
+              It has had no calm run for {{ "{{ $value | humanizeDuration }}" }}. A run that needs attention counts as
+              failed, so newer backups may still exist. Read the log of its last pod. If there is
               none, run "kubectl -n {{ $namespace }} describe cronjob {{ $job.name }}". Kubernetes cannot create a job
               while its own etcd is out of space, so also run "etcd-playbook health" on a control plane node.
         - alert: EtcdPlaybookJobMetricsMissing
@@ -35,6 +64,5 @@ spec:
             description: >-
               Prometheus has no metrics of this CronJob. Check that the CronJob exists, and that Prometheus scrapes
               kube-state-metrics.
-        {{- end }}
         {{- end }}
 {{- end }}

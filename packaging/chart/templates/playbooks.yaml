@@ -1,5 +1,5 @@
 {{- range $job := include "etcd-playbook.jobs" . | fromJson }}
-{{- if $job.playbookText }}
+{{- if or $job.files $job.context }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -8,6 +8,14 @@ metadata:
   namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "etcd-playbook.labels" $ | nindent 4 }}
 data:
-  playbook.yaml: {{ toRawJson $job.playbookText }}
+  {{- range $path, $text := $job.files }}
+  {{- /* Escapes keep what YAML would reject or fold, and what Helm would delete. */}}
+  {{- $quoted := toRawJson $text | replace "\ufeff" `\ufeff` | replace "\u0085" `\u0085` | replace "\x7f" `\u007f` | replace "<no " `\u003cno ` }}
+  {{ include "etcd-playbook.fileKey" (list $job $path) }}: {{ $quoted }}
+  {{- end }}
+  {{- with $job.context }}
+  {{- /* The certificates and the login come from the variables of the pod. */}}
+  contexts.yaml: {{ dict "contexts" (dict . (dict "endpoints" $.Values.etcd.endpoints)) | toJson | toJson }}
+  {{- end }}
 {{- end }}
 {{- end }}

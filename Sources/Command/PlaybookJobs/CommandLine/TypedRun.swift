@@ -15,6 +15,9 @@ package struct RunFlags: Sendable {
     package var lockWait: LockWait?
     package var several = SeveralClusters.Flags()
     package var noRetryAfterSnapshot = false
+    package var failsOnAttention = false
+    /// `--wait-reachable`.
+    package var contactTimeout: PlaybookDuration?
     package var stateDirectory: String?
 
     package init() {}
@@ -52,12 +55,13 @@ package struct TypedRun {
     @discardableResult
     package func run(_ prepare: Preparation) async throws -> RunRecord? {
         let asks = !flags.onlyPlans && !flags.confirmations.yes && flags.confirmations.name == nil
-        let retry = ScheduledRetry(isRequested: flags.noRetryAfterSnapshot, typed.environment)
+        let exit = ScheduledExit(flags, typed.environment)
         var several = flags.several
-        if !flags.onlyPlans { several.runs = SeveralClusters.Runs(hasSnapshot: hasSnapshot, retry: retry) }
+        if !flags.onlyPlans { several.runs = SeveralClusters.Runs(hasSnapshot: hasSnapshot, exit: exit) }
         let context = try await SeveralClusters.endCommand(
             typed, several, writing: files, reading: inputs, asks: asks, readsOnly: flags.onlyPlans)
         let output = CommandOutput(typed, origin: origin)
+        if !output.isOneOfSeveral { JobPod(typed.environment)?.joinStreams() }
         let connection = ConnectionRequest(
             flags: typed.connection.settings(output), clusterFile: typed.connection.flags.clusterFile, context: context)
         var request: PlaybookRequest
@@ -75,10 +79,14 @@ package struct TypedRun {
         job.collect = { record in result.withLock { $0 = record } }
         job.isTakenOver = isTakenOver
         job.lockWait = flags.lockWait
+        job.contactTimeout = flags.contactTimeout
         let code = flags.onlyPlans ? await job.plan(detailed: false) : await job.run(flags.confirmations)
         finish(code)
         let record = flags.onlyPlans ? nil : result.withLock { $0 }
-        if code != 0 { throw CommandExit(retry.exitCode(code, after: [record].compactMap(\.self), output)) }
+        // A run that the caller has taken over has the code 0 whatever its record says.
+        let ended = [record].compactMap(\.self).filter { code != 0 || $0.verdict == .done }
+        let finalCode = exit.exitCode(code, after: ended, output)
+        if finalCode != 0 { throw CommandExit(finalCode) }
         return record
     }
 }

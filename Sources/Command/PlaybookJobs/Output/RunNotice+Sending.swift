@@ -17,7 +17,9 @@ extension RunNotice {
     /// the result.
     func tell(_ record: RunRecord, _ output: CommandOutput) async -> Delivery {
         guard !record.endings.isDisjoint(with: settings.on) else { return .notDue }
-        let notification = Notification(record) { [redactor = output.redactor] in redactor.redact($0) }
+        let notification = Notification(record, job: JobPod(output.environment)?.job) { [redactor = output.redactor] in
+            redactor.redact($0)
+        }
         do throws(StepFailure) {
             guard let webhook = try await Webhook(settings.webhook, secrets) else { return .notDue }
             _ = try await webhook.send(notification.json)

@@ -47,6 +47,16 @@ extension Page {
                 : "To restore a point in time: \(command) --at TIME, or --revision NUMBER")
     }
 
+    /// The backups on the volume of a job in Kubernetes, whose paths do not exist on this host.
+    package init(_ record: MomentsRecord, ofJob job: String) {
+        self.init("Backups", title: job)
+        result = Self.result(record)
+        gap()
+        add(.table(Self.snapshots(record.backups, below: record.place)))
+        gap()
+        prose("To download a backup: \(Remedy.line(["snapshot", "fetch", job])) PATH")
+    }
+
     private static func result(_ record: MomentsRecord) -> Result {
         let snapshots = record.backups + record.histories.flatMap(\.snapshots)
         let newest = record.latestRestorePoint

@@ -1,5 +1,6 @@
 import ArgumentParser
 import PlaybookJobs
+import PlaybookLanguage
 
 /// Whether to run at all, and what the operator has confirmed.
 struct ConfirmationOptions: ParsableArguments {
@@ -45,8 +46,18 @@ struct SeveralOptions: ParsableArguments {
     }
 }
 
-/// The flag for a scheduler that repeats a run after some exit codes.
-struct RetryOptions: ParsableArguments {
+/// The flags for a run that a scheduler starts.
+struct SchedulerOptions: ParsableArguments {
+    @Option(
+        help: .rare(
+            "Before the first step, wait this long for a cluster or backup storage that cannot be reached.",
+            valueName: "duration"),
+        transform: durationOption)
+    var waitReachable: PlaybookDuration?
+
+    @Flag(help: .rare("Exit with 6 instead of 0 if the run needs attention."))
+    var failOnAttention = false
+
     @Flag(help: .rare("Exit with 1 instead of 69 or 75 if a snapshot was saved, so that a scheduler does not retry."))
     var noRetryAfterSnapshot = false
 }
@@ -57,7 +68,7 @@ struct RunSurroundings: ParsableArguments {
     var limits: LimitOptions
 
     @OptionGroup(title: "Limits")
-    var retry: RetryOptions
+    var scheduler: SchedulerOptions
 
     @OptionGroup(title: "Connection")
     var connection: ConnectionOptions
@@ -77,7 +88,9 @@ struct RunSurroundings: ParsableArguments {
         flags.confirmations = Confirmations(yes: confirmation.yes, name: confirmation.confirm)
         flags.maxDuration = limits.maxDuration
         flags.lockTimeout = limits.lockTimeout
-        flags.noRetryAfterSnapshot = retry.noRetryAfterSnapshot
+        flags.noRetryAfterSnapshot = scheduler.noRetryAfterSnapshot
+        flags.failsOnAttention = scheduler.failOnAttention
+        flags.contactTimeout = scheduler.waitReachable
         flags.several = several.flags
         flags.stateDirectory = state.stateDir
         return flags

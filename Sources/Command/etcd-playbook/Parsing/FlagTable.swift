@@ -43,6 +43,7 @@ enum FlagTable {
         "parallel": .value, "keep-going": .toggle, "stamps": .value, "state-dir": .path, "format": .value,
         "verbose": .toggle, "quiet": .toggle, "color": .value, "report": .paths, "events": .path, "ci": .value,
         "progress": .value, "failed-context": .value, "no-retry-after-snapshot": .toggle,
+        "fail-on-attention": .toggle, "wait-reachable": .value,
     ]
 
     /// The flags that only the tool's own commands have.
@@ -61,7 +62,7 @@ enum FlagTable {
         "incident": .value, "overwrite": .toggle, "leases": .toggle, "permanent": .toggle, "deletions": .toggle,
         "down": .values,
         "interval": .value, "encrypt-for": .values, "moments": .value, "keep-daily": .value, "keep-weekly": .value,
-        "keep-monthly": .value, "allow-mass-deletion": .toggle, "max-age": .value,
+        "keep-monthly": .value, "allow-mass-deletion": .toggle, "max-age": .value, "in-pod": .value,
         // Restores
         "name": .value, "all-members": .toggle, "data-dir": .path, "wal-dir": .path, "initial-cluster": .value,
         "initial-cluster-token": .value, "initial-advertise-peer-urls": .value, "initial-memory-map-size": .value,

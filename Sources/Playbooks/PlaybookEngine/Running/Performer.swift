@@ -30,7 +30,7 @@ package final class Performer: Sendable {
         ReportSoFar(
             playbook: context.run.identity, run: context.run.runID,
             cluster: context.clusterID.map { String($0, radix: 16) }, context: context.run.cluster.context,
-            steps: reader.stepsSoFar, redact: context.run.host.redact)
+            job: context.run.reporting.job, steps: reader.stepsSoFar, redact: context.run.host.redact)
     }
 
     /// Resolves the references to secrets.

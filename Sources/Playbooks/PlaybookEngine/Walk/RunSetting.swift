@@ -83,6 +83,8 @@ package struct RunSetting: Sendable {
         package var warnings: [RunWarning] = []
         /// The codes of `accept:`.
         package var accepted: Set<AttentionCode> = []
+        /// The Kubernetes job that has started the run, as `NAMESPACE/NAME`.
+        package var job: String?
         /// Whether the cluster is a temporary copy.
         package var isRehearsal = false
     }

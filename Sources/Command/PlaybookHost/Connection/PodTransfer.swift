@@ -1,0 +1,72 @@
+import Digests
+package import KubernetesPods
+import PlaybookRecord
+import SystemTools
+
+/// Copies a file out of a pod whose image has nothing but this program. `kubectl exec` can end early without an error,
+/// so the bytes are followed by their checksum.
+package enum PodTransfer {
+    /// The part in the pod: writes the file to standard output.
+    package static func send(_ path: String, to console: Console) throws(SessionFailure) {
+        var hasher = SHA256Hasher()
+        var place = 0
+        let file = try reading { () throws(FileProblem) in try OpenFile(path) }
+        while true {
+            let piece = try reading { () throws(FileProblem) in try file.read(from: place, count: 1 << 20) }
+            if piece.isEmpty { break }
+            guard try console.write(data: piece) else { return }
+            hasher.update(piece)
+            place += piece.count
+        }
+        _ = try console.write(data: hasher.finalize())
+    }
+
+    private static func reading<Value>(_ body: () throws(FileProblem) -> Value) throws(SessionFailure) -> Value {
+        do throws(FileProblem) { return try body() } catch { throw SessionFailure(.inputMissing, "\(error)") }
+    }
+
+    /// The part on this host: runs kubectl, and creates the file only if all of it has arrived.
+    ///
+    /// - Returns: its size.
+    package static func receive(
+        _ path: String, from kubectl: Kubectl, _ arguments: [String]
+    ) async throws(SessionFailure) -> Int64 {
+        var launch = ChildLaunch(
+            collecting: "kubectl", Array(kubectl.words.dropFirst()) + arguments, environment: nil)
+        launch.errors = .inherited
+        launch.hasTerminal = false
+        let size: Int64?
+        do throws(FileProblem) {
+            let file = try await AtomicFile.create(path, replacing: false)
+            defer { file.discard() }
+            let child = try await ChildProcess.start(launch)
+            do throws(FileProblem) { size = try await copy(child, to: file) } catch {
+                await child.kill()
+                throw error
+            }
+        } catch { throw SessionFailure(.outputUnwritable, "\(error)") }
+        guard let size else {
+            throw SessionFailure(
+                .failed, "the backup has not arrived completely, so \(path) was not written", help: "try again")
+        }
+        return size
+    }
+
+    /// Nil if the checksum does not match.
+    private static func copy(_ child: ChildProcess, to file: AtomicFile) async throws(FileProblem) -> Int64? {
+        var hasher = SHA256Hasher()
+        var size: Int64 = 0
+        var tail: [UInt8] = []
+        while case let piece = await child.read(), !piece.isEmpty {
+            let bytes = tail + piece
+            let content = Array(bytes.dropLast(SHA256Hasher.digestLength))
+            tail = Array(bytes.suffix(SHA256Hasher.digestLength))
+            hasher.update(content)
+            size += Int64(content.count)
+            try await file.write(content)
+        }
+        guard await child.finish() == .exited(0), tail == hasher.finalize() else { return nil }
+        try await file.commit()
+        return size
+    }
+}
