@@ -48,7 +48,10 @@ if [[ $trials == Hosts/pods && ( $# == 0 || " $*" == *" ch"* ) ]]; then
     scripts/setup/install-stores.sh
     [ -n "${ETCD_PLAYBOOK_IMAGE:-}" ] || make image
     cp "${ETCD_PLAYBOOK_IMAGE:-.build/packages/etcd-playbook-$(scripts/package/version.sh)-image.tar}" "$FILES/image.tar"
-    cp -rL packaging .tools/helm/bin/helm .tools/stores/bin/minio "$(command -v age-keygen)" "$FILES"
+    cp -rL packaging examples .tools/helm/bin/helm .tools/stores/bin/minio "$(command -v age-keygen)" "$FILES"
+    mkdir "$FILES/released-chart"
+    git archive "$(awk '!/^#/ { commit = $2 } END { print commit }' Tests/Suites/Releases/releases.txt):packaging/chart" |
+        tar -xC "$FILES/released-chart"
 fi
 if [ "${1:-}" = reports ]; then
     shift

@@ -49,7 +49,7 @@ package struct NextStep: Sendable {
     package init?(withoutJournalAfter record: RunRecord) {
         guard record.verdict.mayBeResumed, record.verdict != .failed || record.error != nil else { return nil }
         resume = nil
-        lines = ["The journal ends with this pod. When the cause is fixed, start the job again."]
+        lines = ["The journal ends with this pod. Check the cluster and fix the cause, then start the job again."]
     }
 }
 

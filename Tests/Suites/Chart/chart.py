@@ -35,18 +35,23 @@ CLAIM = {"backups": {"claim": "backups"}}
 NODE = {"backups": {"node": "node-1"}}
 ENCRYPTED = {"backups": {"encryptFor": [PUBLIC_KEY]}}
 ALERT = {"alert": {"enabled": True}}
+TEAM = REPOSITORY / "examples/team"
+TEAM_JOB = {
+    "afterDeploy": True, "playbook": "playbooks/deploy.yaml", "context": "staging", "args": ["--confirm", "deploy"],
+    "inputFiles": ["env/common.yaml", "env/staging.yaml"], "secretFiles": {"secrets/staging": "passwords"},
+    "files": {str(file.relative_to(TEAM)): file.read_text() for file in TEAM.glob("[a-z]*/**/*") if file.is_file()}}
 
 
 def jobs(**values):
     return {"jobs": values}
 
 
-def helm(*arguments, values):
-    """Each item of `values` is one file of values; later ones win."""
+def helm(*arguments, values, scope=None):
+    """Each item of `values` is one file of values; later ones win. `scope` is the name of a dependency."""
     with tempfile.TemporaryDirectory() as folder:
         flags = []
         for number, part in enumerate([{"image": {"repository": "registry.example/etcd-playbook"}}, *values]):
-            Path(folder, f"{number}.json").write_text(json.dumps(part))
+            Path(folder, f"{number}.json").write_text(json.dumps({scope: part} if scope else part))
             flags += ["--values", f"{folder}/{number}.json"]
         # Without a configuration, Helm can reach no cluster.
         flags += ["--kubeconfig", "/dev/null"]
@@ -56,13 +61,15 @@ def helm(*arguments, values):
 class Release:
     """What `helm install` would create."""
 
-    def __init__(self, *values, name="etcd", namespace="shop"):
+    def __init__(self, *values, name="etcd", namespace="shop", chart=CHART, scope=None):
         flags = "--namespace", namespace, "--dry-run=client", "--output=json"
-        done = helm("install", name, CHART, *flags, values=values)
+        done = helm("install", name, chart, *flags, values=values, scope=scope)
         assert done.returncode == 0, done.stdout
         result = json.loads(done.stdout[done.stdout.index('{"name"'):])
-        self.notes = result["info"]["notes"]
-        self.objects = [found for found in yaml.safe_load_all(result["manifest"]) if found]
+        self.notes = result["info"].get("notes", "")
+        manifests = [result.get("manifest", ""), *(hook["manifest"] for hook in result.get("hooks", []))]
+        self.objects = [found for text in manifests for found in yaml.safe_load_all(text) if found]
+        self.hooks = {job["metadata"]["name"]: Pod(job) for job in self.of_kind("Job")}
         self.pods = {job["metadata"]["name"]: Pod(job) for job in self.of_kind("CronJob")}
 
     def of_kind(self, kind):
@@ -70,11 +77,11 @@ class Release:
 
 
 class Pod:
-    """The pod of a CronJob."""
+    """The pod of a CronJob or a Job."""
 
     def __init__(self, job):
         self.job = job["spec"]
-        self.spec = self.job["jobTemplate"]["spec"]["template"]["spec"]
+        self.spec = self.job.get("jobTemplate", job)["spec"]["template"]["spec"]
         [self.container] = self.spec["containers"]
         self.env = {variable["name"]: variable for variable in self.container["env"]}
         self.volumes = {volume["name"]: volume for volume in self.spec["volumes"]}

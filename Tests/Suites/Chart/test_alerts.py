@@ -1,14 +1,17 @@
 """The chart's alerts, as `promtool test rules` evaluates them on the metrics of kube-state-metrics."""
 
 import json
+import random
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from typing import NamedTuple
 
 from chart import ALERT, BUCKET, CONTROL_PLANE, Release, jobs
 
 OVERDUE, MISSING = "EtcdPlaybookJobOverdue", "EtcdPlaybookJobMetricsMissing"
+TROUBLE = "EtcdPlaybookJobNeedsAttention"
 STEP = 300
 HOUR = 3600
 
@@ -20,6 +23,50 @@ def metrics(successes, hours, cronjob="etcd-backup", namespace="shop"):
     labels = f'{{namespace="{namespace}", cronjob="{cronjob}", job="kube-state-metrics"}}'
     return [{"series": "kube_cronjob_created" + labels, "values": f"0+0x{len(times) - 1}"},
             {"series": "kube_cronjob_status_last_successful_time" + labels, "values": " ".join(map(str, latest))}]
+
+
+class Run(NamedTuple):
+    """A Job, with its times in hours."""
+
+    start: float
+    is_calm: bool = True
+    length: float = 0.01
+    stays: float = 168
+    is_manual: bool = False
+
+    @property
+    def end(self):
+        return self.start + self.length
+
+
+def history(runs, hours, cronjob="etcd-backup", namespace="shop"):
+    """The series of a CronJob and its Jobs. Names and labels are those of internal/store/job.go and cronjob.go."""
+    times = [time / HOUR for time in range(0, hours * HOUR + 1, STEP)]
+
+    def series(name, labels, value):
+        # A series ends when its object is deleted.
+        found = [value(time) for time in times]
+        values = [str(int(now)) if now is not None else "_" if before is None else "stale"
+                  for before, now in zip([None, *found], found, strict=False)]
+        return {"series": f'kube_{name}{{namespace="{namespace}", {labels}, job="kube-state-metrics"}}',
+                "values": " ".join(values)}
+
+    scheduled, own = [run for run in runs if not run.is_manual], f'cronjob="{cronjob}"'
+    found = metrics([run.end for run in runs if run.is_calm], hours, cronjob, namespace) + [
+        series("cronjob_status_last_schedule_time", own,
+               lambda time: max((run.start * HOUR for run in scheduled if run.start <= time), default=None)),
+        series("cronjob_status_active", own, lambda time: sum(run.start <= time < run.end for run in scheduled))]
+    for number, run in enumerate(runs):
+        job = f'job_name="{cronjob}-{number}"'
+        owner = f'{job}, owner_kind="CronJob", owner_name="{cronjob}", owner_is_controller="true"'
+        rows = [("job_created", job, run.start, run.start * HOUR), ("job_owner", owner, run.start, 1)]
+        if not run.is_calm:
+            rows += [("job_failed", f'{job}, condition="{word}"', run.end, word == "true")
+                     for word in ("true", "false", "unknown")]
+        for name, labels, first, value in rows:
+            shown = {time: value for time in times if first <= time < run.end + run.stays}
+            found.append(series(name, labels, shown.get))
+    return found
 
 
 class Alerts(unittest.TestCase):
@@ -64,3 +111,48 @@ class Alerts(unittest.TestCase):
             self.expect(metrics([], hours + 1), {hours: None, hours + 1: OVERDUE}, schedule=schedule)
         self.expect(metrics([], 40), {30: None, 31: OVERDUE}, timeout="5h")
         self.expect(metrics([], 40), {36: None, 37: OVERDUE}, overdueAfter="36h")
+
+    def test_calm_nights_are_silent_beside_the_failures_of_other_jobs(self):
+        bad = [Run(3, False), Run(30, False)]
+        others = history(bad, 60, cronjob="etcd-backup-2") + history(bad, 60, namespace="other")
+        calm = history([Run(2.5), Run(26.5, length=1.9), Run(30, is_manual=True), Run(50.5, stays=1)], 60)
+        self.expect(calm + others, {step / 4: None for step in range(240)})
+
+    def test_a_bad_night_fires_at_once_and_ends_after_a_calm_run(self):
+        runs = [Run(2.5), Run(26.5, False), Run(28, length=0.5, is_manual=True)]
+        self.expect(history(runs, 40), {26.4: None, 26.75: TROUBLE, 28.3: TROUBLE, 28.6: None, 39: None})
+
+    def test_a_first_run_and_a_manual_run_fire_too(self):
+        self.expect(history([Run(2.5, False)], 9), {2: None, 3: TROUBLE, 9: TROUBLE})
+        self.expect(history([Run(2.5), Run(5, False, is_manual=True)], 9), {4: None, 5.5: TROUBLE, 9: TROUBLE})
+
+    def test_an_event_fires_even_if_the_next_run_is_calm_a_minute_later(self):
+        self.expect(history([Run(1), Run(2.01, False), Run(2.03)], 4), {2: None, 2.2: TROUBLE, 2.5: None, 4: None})
+
+    def test_a_deleted_job_does_not_end_the_alert(self):
+        self.expect(history([Run(1), Run(2, False, stays=1), Run(9)], 10), {2.5: TROUBLE, 8: TROUBLE, 9.5: None})
+
+    def test_random_histories(self):
+        for seed in range(8):
+            chance, runs, start = random.Random(seed), [], 0.5
+            while start < 20:
+                length = chance.choice([0.01, 0.3, 1.5])
+                runs.append(Run(round(start, 3), chance.random() < 0.7, length, is_manual=chance.random() < 0.2))
+                start += length + chance.choice([0.02, 0.2, 1, 3])
+            due = {}
+            for hour in (step / 12 for step in range(22 * 12)):
+                ended = [run for run in runs if run.end <= hour]
+                ages = [(hour - run.end) * 60 for run in ended if not run.is_calm]
+                # Minutes in which a scrape or an evaluation may be outstanding are not judged.
+                if any(10 <= age < 15 for age in ages) or ages and not ended[-1].is_calm and ages[-1] >= 10:
+                    due[hour + 1e-6] = TROUBLE
+                elif all(age > 25 for age in ages) and (not ended or ended[-1].is_calm):
+                    due[hour + 1e-6] = None
+            with self.subTest(seed):
+                self.expect(history(runs, 22), due)
+
+    def test_the_texts_lead_to_the_log_and_to_the_backups(self):
+        [rule] = Release(CONTROL_PLANE, BUCKET, ALERT).of_kind("PrometheusRule")
+        texts = {one["alert"]: " ".join(one["annotations"].values()) for one in rule["spec"]["groups"][0]["rules"]}
+        self.assertRegex(texts[TROUBLE], "shop/etcd-backup has failed or needs attention.*kubectl -n shop logs")
+        self.assertIn("backups may still exist", texts[OVERDUE])

@@ -1,8 +1,11 @@
 """What the chart renders for each kind of values, and which values it refuses."""
 
 import json
+import shutil
 import subprocess
+import tempfile
 import unittest
+from pathlib import Path
 
 import yaml
 from chart import (
@@ -18,6 +21,7 @@ from chart import (
     OWN_PLAYBOOK,
     PUBLIC_KEY,
     REPOSITORY,
+    TEAM_JOB,
     Release,
     helm,
     jobs,
@@ -40,6 +44,7 @@ KINDS = [
     [CONTROL_PLANE, IDENTITY, {"etcd": {"endpoints": ["https://10.0.0.1:2379"]}}],
     [APPLICATION, BUCKET, ALERT, HEARD, EXTRAS, jobs(weekly=DEFRAGMENT)],
     [APPLICATION, CLAIM, ENCRYPTED, jobs(own=OWN_JOB)],
+    [APPLICATION, CLAIM, ALERT, jobs(deploy=TEAM_JOB | {"schedule": "@daily"})],
     [APPLICATION, IDENTITY, {"etcd": {"tls": {"cert": "", "key": ""}}}],
     [{"etcd": {"endpoints": ["http://etcd:2379"]}}, jobs(backup={"enabled": False}, weekly=DEFRAGMENT)],
 ]
@@ -125,6 +130,97 @@ class Rendering(unittest.TestCase):
             self.assertEqual(notes.count("nobody will hear of it"), warnings, notes)
             self.assertIn("kubectl -n shop create job --from=cronjob/etcd-weekly", notes)
             self.assertEqual(notes.count("kubectl -n shop describe pod"), 1)
+        unheard = jobs(backup={"heartbeat": {"secret": "urls"}})
+        for values, warnings in ([unheard], 1), ([HEARD], 0), ([unheard, ALERT], 0):
+            self.assertEqual(Release(CONTROL_PLANE, BUCKET, *values).notes.count("only its log says so"), warnings)
+
+
+class Hooks(unittest.TestCase):
+    def test_a_job_without_a_schedule_is_only_a_hook(self):
+        release = Release(APPLICATION, ALERT, jobs(backup=None, deploy=TEAM_JOB))
+        self.assertEqual(sorted(found["kind"] for found in release.objects), ["ConfigMap", "Job", "ServiceAccount"])
+        [job] = release.of_kind("Job")
+        self.assertEqual(job["metadata"]["annotations"]["helm.sh/hook"], "post-install,post-upgrade")
+        self.assertEqual(job["spec"]["backoffLimit"], 0)
+        self.assertIn("logs job/etcd-deploy-hook", release.notes)
+
+    def test_a_hook_shares_neither_the_folder_nor_the_heartbeat_nor_the_exit_code_of_its_schedule(self):
+        release = Release(APPLICATION, CLAIM, ALERT, HEARD, jobs(backup={"afterDeploy": True}))
+        found = [(pod.inputs["folder"], "ETCD_PLAYBOOK_INPUT_HEARTBEAT" in pod.env,
+                  "--fail-on-attention" in pod.container["args"]) for pod in (release.pods | release.hooks).values()]
+        self.assertEqual(
+            found, [("/backups/shop/etcd-backup", True, True), ("/backups/shop/etcd-backup-hook", False, False)])
+
+    def test_files_arrive_as_they_were_saved(self):
+        files = {"a/x.json": '\ufeff{"a": "<no value>"}\r\n', "b/x.json": "\x85\x7f\u2028 {{ x }}\n---\n", "ü 1": ""}
+        release = Release(APPLICATION, CLAIM, jobs(backup={"files": files}))
+        [stored] = [found["data"] for found in release.of_kind("ConfigMap")]
+        items = release.pods["etcd-backup"].volumes["playbook"]["configMap"]["items"]
+        self.assertEqual({item["path"]: stored[item["key"]] for item in items}, files)
+        self.assertRegex("".join(stored), r"^[-._A-Za-z0-9]+$")
+
+
+class Conventions(unittest.TestCase):
+    EVERYTHING = APPLICATION, CLAIM, ALERT, jobs(own=OWN_JOB)
+
+    def names(self, release):
+        return sorted((found["kind"], found["metadata"]["name"]) for found in release.objects)
+
+    def named(self, start):
+        return [("ConfigMap", f"{start}-own"), ("CronJob", f"{start}-backup"), ("CronJob", f"{start}-own"),
+                ("PrometheusRule", start), ("ServiceAccount", start)]
+
+    def test_alone_its_objects_have_the_name_of_the_release(self):
+        self.assertEqual(self.names(Release(*self.EVERYTHING)), self.named("etcd"))
+        self.assertEqual(Release({"enabled": False}).objects, [])
+
+    def test_as_a_dependency_it_leaves_that_name_to_the_parent(self):
+        for alias, values, start, folder in (
+            (None, {}, "etcd-etcd-playbook", "etcd"), ("storeBackups", {}, "etcd-store-backups", "etcd-store-backups"),
+            ("other", {"fullnameOverride": "etcd"}, "etcd", "etcd"),
+        ):
+            parent, scope = Path(self.enterContext(tempfile.TemporaryDirectory())), alias or "etcd-playbook"
+            shutil.copytree(CHART, parent / "charts/etcd-playbook")
+            dependency = {"name": "etcd-playbook", "version": "*", "alias": alias, "condition": f"{scope}.enabled"}
+            (parent / "Chart.yaml").write_text(
+                json.dumps({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [dependency]}))
+            release = Release(*self.EVERYTHING, values | {"enabled": True}, chart=parent, scope=scope)
+            self.assertEqual(self.names(release), self.named(start))
+            pod = release.pods[f"{start}-backup"]
+            self.assertEqual(pod.spec["serviceAccountName"], start)
+            self.assertEqual(pod.inputs["folder"], f"/backups/shop/{folder}-backup")
+            self.assertEqual(Release({"enabled": False}, chart=parent, scope=scope).objects, [])
+
+    def test_an_upgrade_that_reuses_the_values_of_an_earlier_chart_gets_the_new_defaults(self):
+        added = dict.fromkeys(["enabled", "fullnameOverride", "suspend", "ttlSecondsAfterFinished", "fixedUser",
+                               "affinity"])
+        release = Release(*self.EVERYTHING)
+        self.assertEqual(Release(*self.EVERYTHING, added | {"timeZone": "Etc/UTC"}).objects, release.objects)
+        job = release.pods["etcd-backup"].job
+        self.assertEqual((job["timeZone"], job["jobTemplate"]["spec"]["ttlSecondsAfterFinished"]), ("UTC", 604800))
+
+    def test_openshift_may_choose_the_user(self):
+        context = Release(APPLICATION, CLAIM, {"fixedUser": False}).pods["etcd-backup"].spec["securityContext"]
+        self.assertEqual(set(context), {"runAsNonRoot", "seccompProfile", "fsGroupChangePolicy"})
+
+    def test_one_job_or_all_are_suspended(self):
+        base = APPLICATION, CLAIM, jobs(backup={"afterDeploy": True}, weekly=DEFRAGMENT)
+        for values, suspended, hooks in (
+            ({}, [None, None], 1), (jobs(weekly={"suspend": True}), [None, True], 1), ({"suspend": True}, [True] * 2, 0)
+        ):
+            release = Release(*base, values)
+            self.assertEqual([pod.job.get("suspend") for pod in release.pods.values()], suspended)
+            self.assertEqual(len(release.hooks), hooks)
+
+    def test_an_affinity_cannot_lead_a_job_away_from_the_node_of_its_backups(self):
+        required = "requiredDuringSchedulingIgnoredDuringExecution"
+        terms = [{"matchExpressions": [{"key": zone, "operator": "Exists"}]} for zone in "ab"]
+        affinity = {"nodeAffinity": {required: {"nodeSelectorTerms": terms}}, "podAffinity": {required: []}}
+        pods = Release(CONTROL_PLANE, NODE, {"affinity": affinity}, jobs(weekly=DEFRAGMENT)).pods
+        self.assertEqual(pods["etcd-weekly"].spec["affinity"], affinity)
+        for term in terms:
+            term["matchFields"] = [{"key": "metadata.name", "operator": "In", "values": ["node-1"]}]
+        self.assertEqual(pods["etcd-backup"].spec["affinity"], affinity)
 
 
 class Refusals(unittest.TestCase):
@@ -160,6 +256,42 @@ class Refusals(unittest.TestCase):
         self.assertIn("etcd-own", Release(*base, calling(call % ', encrypt_for: "${{ inputs.encrypt_for }}"')).pods)
         self.refuses("never the secret key", *base, {"backups": {"encryptFor": ["AGE-SECRET-KEY-t0ken"]}})
 
+    def test_included_files_keep_the_folder_and_the_encryption(self):
+        def values(passed, name="called", to="${{ inputs.place }}/a.db", keys="${{ inputs.keys }}"):
+            steps = [{"action": "snapshot", "with": {"to": to, "encrypt-for": keys}}]
+            files = {"lib/a.yaml": json.dumps({"name": name, "steps": [{"include": "../steps/b.yaml"}]}),
+                     "steps/b.yaml": json.dumps({"steps": steps})}
+            step = json.dumps({"include": "lib/a.yaml", "with": passed})
+            return APPLICATION, CLAIM, ENCRYPTED, calling(step), jobs(own={"files": files})
+
+        both = {"place": "${{ inputs.folder }}/sub", "keys": "${{ inputs.encrypt_for }}"}
+        own_names = {"to": "${{ inputs.folder }}/a.db", "keys": "${{ inputs.encrypt_for }}"}
+        for accepted in values(both), values({}, name=None, **own_names):
+            self.assertIn("etcd-own", Release(*accepted).pods)
+        self.refuses("outside the job's folder", *values(both | {"place": "/tmp"}))
+        self.refuses("outside the job's folder", *values(both, to="${{ inputs.place }}/../../a.db"))
+        self.refuses("outside the job's folder", *values({"folder": "/tmp"}, **own_names))
+        self.refuses("would ignore backups.encryptFor", *values(both | {"keys": []}))
+        nightly = TEAM_JOB | {"playbook": "playbooks/nightly.yaml"}
+        self.refuses("outside the job's folder", APPLICATION, CLAIM, jobs(nightly=nightly))
+
+    def test_files_that_could_not_work_or_would_bypass_a_check(self):
+        base = APPLICATION, CLAIM, jobs(deploy=TEAM_JOB)
+        for reason, files in {
+            "not inside its working directory": {"../a": ""}, "not UTF-8": {"a": "\ufffd"},
+            "readable in a ConfigMap": {"secrets/staging/root": "t0ken"},
+            "release's encryption": {"env/common.yaml": "encrypt_for: []"},
+            "set webhook.secret": {"env/common.yaml": "notify: https://example.com/t0ken"},
+            "not a YAML mapping": {"env/common.yaml": "- t0ken"},
+            "includes itself": {"migrations/001-schema.yaml": "steps: [{include: ../playbooks/deploy.yaml}]"},
+        }.items():
+            self.refuses(reason, *base, jobs(deploy={"files": files}))
+        self.refuses("would scatter", *base, jobs(backup={"files": {"a": "folder: /a"}, "inputFiles": ["a"]}))
+        self.refuses("not among its files", *base, jobs(deploy={"inputFiles": ["other.yaml"]}))
+        self.refuses("a path among its files", *base, jobs(deploy={"playbook": "other.yaml"}))
+        self.refuses("share a folder", *base, jobs(**{"deploy-hook": WEEKLY}))
+        self.refuses("List them in etcd.endpoints", CONTROL_PLANE, CLAIM, jobs(deploy=TEAM_JOB))
+
     def test_secrets_that_would_be_readable(self):
         base, url = (APPLICATION, CLAIM), "https://example.com/t0ken"
         self.refuses("set webhook.secret", *base, jobs(backup={"inputs": {"notify": url}}))
@@ -171,11 +303,14 @@ class Refusals(unittest.TestCase):
         base, heartbeat = (CONTROL_PLANE, BUCKET), {"heartbeat": {"secret": "urls"}}
         self.refuses("name no cluster", BUCKET)
         self.refuses("names no image", *base, {"image": {"repository": ""}})
+        self.refuses("lacks flags", *base, {"image": {"tag": "0.9.0"}})
+        self.refuses("must run as root", *base, {"fixedUser": False})
+        self.refuses("ttlSecondsAfterFinished", *base, {"ttlSecondsAfterFinished": 60})
         self.refuses("No job is enabled", *base, jobs(backup=None))
         self.refuses("has no schedule", *base, ALERT, jobs(weekly={"playbook": "backup"}))
         self.refuses("one of application-users, backup", *base, jobs(weekly={"schedule": "@daily"}))
         self.refuses("you can set second_folder, keep, ", *base, jobs(backup={"inputs": {"kep": 3}}))
-        self.refuses("only one file", *base, calling("include: common.yaml"))
+        self.refuses("Add common.yaml to jobs.own.files", *base, calling("include: common.yaml"))
         self.refuses("more than 52 characters", *base, jobs(**{"x" * 48: WEEKLY}))
         self.refuses("would hide the failure", *base, HEARD, jobs(weekly=WEEKLY | heartbeat))
         self.refuses("never call the URL", *base, jobs(own=OWN_JOB | heartbeat))

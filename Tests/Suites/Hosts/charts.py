@@ -5,7 +5,7 @@ import json
 import re
 import subprocess
 
-from hosts import HERE, MEMBERS, block, each, eventually, on, write
+from hosts import HERE, MEMBERS, block, each, eventually, expect, on, write
 
 PAGE = "chart.md"
 STORE = "AWS_ACCESS_KEY_ID=lab AWS_SECRET_ACCESS_KEY=secret-of-the-store AWS_REGION=us-east-1"
@@ -30,8 +30,13 @@ def create(kind, name, version="v1", namespace="default", **fields):
 @functools.cache
 def set_up():
     version = subprocess.check_output([f"{HERE}/../../../scripts/package/version.sh"], text=True).strip()
-    each(f"ctr -n k8s.io images import --index-name registry.example/etcd-playbook:{version} /opt/files/image.tar")
-    on("m1", "ln -sf /opt/files/{helm,age-keygen} /usr/local/bin; ln -sfn /opt/files/packaging packaging")
+    # The chart of the last release runs today's image, too.
+    released = on("m1", "sed -n 's/^appVersion: //p' /opt/files/released-chart/Chart.yaml").strip()
+    image = "registry.example/etcd-playbook"
+    each(f"""ctr -n k8s.io images import --index-name {image}:{version} /opt/files/image.tar
+        [ {released} = {version} ] || ctr -n k8s.io images tag {image}:{version} {image}:{released}""")
+    on("m1", """ln -sf /opt/files/{helm,age-keygen} /usr/local/bin; ln -sfn /opt/files/packaging packaging
+        cp -r /opt/files/examples .""")
 
 
 def run_now(notes, cronjob, state="Complete"):
@@ -46,11 +51,15 @@ def run_now(notes, cronjob, state="Complete"):
 
 
 def start_store():
-    """MinIO, and the Prometheus Operator's kind of rules without the operator."""
     on("m1", """systemd-run --collect -u store -E HOME -E MINIO_ROOT_USER=lab -E MINIO_BROWSER=off -E MINIO_UPDATE=off \
         -E MINIO_ROOT_PASSWORD=secret-of-the-store /opt/files/minio server --address 10.0.0.1:9000 /data/store""")
     eventually("m1", f"""curl -fsS -X PUT --aws-sigv4 aws:amz:us-east-1:s3 -u lab:secret-of-the-store \
         -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' {STORE_URL}/etcd-backups""")
+
+
+@functools.cache
+def define_rules():
+    """The Prometheus Operator's kind of rules, without the operator."""
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
     create("CustomResourceDefinition", "prometheusrules.monitoring.coreos.com", "apiextensions.k8s.io/v1", spec={
         "group": "monitoring.coreos.com", "scope": "Namespaced",
@@ -61,6 +70,7 @@ def start_store():
 
 def control_plane():
     start_store()
+    define_rules()
     on("m1", "kubectl create secret generic precious --from-literal password=first")
     install = block(PAGE, "helm install").replace(
         "generic etcd-bucket", f"generic etcd-bucket --from-literal AWS_ENDPOINT_URL={STORE_URL}")
@@ -80,6 +90,9 @@ def control_plane():
     for _ in range(2):
         run_now(notes, "etcd-weekly")
     assert "secret-of-the-store" not in on("m1", "helm get all etcd -n kube-system")
+    fetch = "etcd-playbook snapshot fetch kube-system/etcd-weekly"
+    _, newest = re.findall(r"etcd-\w+\.db", on("m1", fetch))
+    on("m1", f"{fetch} {newest}; etcd-playbook snapshot verify {newest} --decrypt-with age.key")
 
     on("m1", "helm uninstall etcd -n kube-system --wait")
     eventually("m1", "! kubectl -n kube-system get cronjob,job,prometheusrule,configmap,sa -o name | grep /etcd")
@@ -117,29 +130,79 @@ def application(tool, password):
         kubectl -n shop create secret generic etcd --from-literal etcd-root-password={password}
         kubectl -n shop create secret generic etcd-client \
             --from-file ca.crt=ca.pem,tls.crt=client.pem,tls.key=client.key
-        kubectl label namespace shop pod-security.kubernetes.io/enforce=restricted
-        {tool} put precious first --context shop""")
-    install = block(PAGE, "helm upgrade").rstrip()
-    notes = on("m1", install)
-    assert notes.count("nobody will hear of it") == 1, notes
-    for job in "maintenance-backup", "maintenance-weekly":
-        log = run_now(notes, job)
+        kubectl label namespace shop pod-security.kubernetes.io/enforce=restricted""")
+    install = block(PAGE, "--values values.yaml\n").rstrip()
+    run_now(on("m1", install.replace("packaging/chart", "/opt/files/released-chart")), "maintenance-backup")
+    objects = "kubectl -n shop get cronjob,sa -o 'jsonpath={.items[*].metadata.uid}'"
+    before = on("m1", objects)
+    notes = on("m1", "helm upgrade maintenance packaging/chart -n shop --reuse-values")
+    assert notes.count("nobody will hear of it") == 1 and on("m1", objects) == before, notes
+    for log in despite_policy(), run_now(notes, "maintenance-weekly"):
         assert not re.search(f"other users can read|token-of|{password}", log), log
-    assert on("m1", "grep -c token-of-heartbeat /run/urls").strip() == "1"
+    assert on("m1", "grep -c token-of-heartbeat /run/urls").strip() == "2"
 
     # The job fails with another user's name, so only the webhook is called.
-    run_now(on("m1", install + " --set etcd.user=nobody"), "maintenance-backup", "Failed")
-    on("m1", "grep token-of-webhook /run/urls; [ $(grep -c token-of-heartbeat /run/urls) = 1 ]")
-    run_now(on("m1", install), "maintenance-backup")
-    shown = on("m1", "kubectl -n shop get cronjob,configmap -o yaml")
-    assert "token-of" not in shown and password not in shown
+    log = run_now(on("m1", install + " --set etcd.user=nobody"), "maintenance-backup", "Failed")
+    assert log.count("error: ") == 1, log
+    on("m1", "grep token-of-webhook /run/urls; [ $(grep -c token-of-heartbeat /run/urls) = 2 ]")
+    upgrade = deploy(tool, password)
+    shown = on("m1", "kubectl -n shop get cronjob,job,configmap -o yaml")
+    assert not re.search(f"token-of|the-password-of|{password}", shown)
+    lose_and_restore(tool, upgrade)
 
     on("m1", """helm uninstall maintenance -n shop --wait; systemctl stop urls
         kubectl label namespace shop pod-security.kubernetes.io/enforce-""")
-    folder = "/data/backups/shop/maintenance-backup"
-    assert on("m2", f"stat -c %a {folder}/*.db").split() == ["600", "600"]
-    output = on("m1", f"""ssh m2 sudo tar -cP {folder} | tar -xP
-        {tool} del precious --context shop
-        {tool} undelete precious --from {folder} --context shop --yes
-        {tool} get precious --print-value-only --context shop""")
-    assert output.split()[-1] == "first", output
+    assert on("m2", "stat -c %a /data/backups/shop/maintenance-backup/*.db").split() == ["600"] * 4
+
+
+def despite_policy():
+    """The nodes reject the connections of a new pod to etcd until its run has noticed that. Returns its log."""
+    rule = "FORWARD -p tcp --syn --dport 2379 -j REJECT"
+    each(f"iptables -I {rule}")
+    try:
+        on("m1", "kubectl -n shop create job --from=cronjob/maintenance-backup rejected")
+        eventually("m1", "kubectl -n shop logs job/rejected | grep 'Trying again'")
+    finally:
+        each(f"iptables -D {rule}")
+    on("m1", "kubectl -n shop wait job/rejected --for condition=Complete --timeout 3m")
+    assert len(on("m1", "kubectl -n shop get pods -l job-name=rejected -o name").split()) == 1
+    return on("m1", "kubectl -n shop logs job/rejected")
+
+
+def deploy(tool, password):
+    """Returns the commands that upgrade the release again."""
+    write("m1", "deploy-values.yaml", block(PAGE, "# deploy-values.yaml"))
+    for name in "root", "orders", "database.password":
+        secret = password if name == "root" else f"the-password-of-{name}"
+        write("m1", f"examples/team/secrets/staging/{name}", secret)
+    script = block(PAGE, "team=examples/team")
+    log = on("m1", script)
+    assert not re.search(f"other users can read|the-password-of|{password}", log), log
+    expect(on("m1", f"{tool} get --prefix /config/ --context shop"), "debug", "the-password-of-database.password")
+    on("m1", f"{tool} put /tenants/orders/a 1 --context shop --user orders:the-password-of-orders")
+
+    upgrade = re.sub("^kubectl .*\n", "", script, flags=re.M).rstrip()
+    on("m1", f"{tool} put /config/stray 1 --context shop")
+    expect(on("m1", upgrade + " --set-json 'jobs.deploy.args=[]'", 1), "maintenance-deploy-hook")
+    expect(on("m1", "helm status maintenance -n shop"), "STATUS: failed")
+    expect(on("m1", "kubectl -n shop logs job/maintenance-deploy-hook"), "--confirm deploy")
+    return upgrade
+
+
+def lose_and_restore(tool, upgrade):
+    """A mass deletion fails the job, and the manual leads from its log back to the keys."""
+    define_rules()
+    notes = on("m1", upgrade + " --set alert.enabled=true")
+    write("m1", "precious.json", json.dumps({f"/config/precious/{number}": "first" for number in range(1200)}))
+    on("m1", f"{tool} do import from=precious.json --context shop --yes")
+    run_now(notes, "maintenance-backup")
+    listing = f"{tool} get --prefix /config/ --context shop"
+    before = on("m1", listing)
+    on("m1", f"{tool} do delete prefix=/config/ --context shop --confirm delete")
+    log = run_now(notes, "maintenance-backup", "Failed")
+    expect(log, "[mass-deletion]", "the exit code is 6")
+    name = re.search(r"next: etcd-playbook snapshot fetch shop/maintenance-backup (\S+)", log)[1]
+    commands = re.sub(r"etcd-\w+\.db", name, block(PAGE, "snapshot fetch"))
+    output = on("m1", commands.replace("etcd-playbook ", f"{tool} "))
+    assert name in output and on("m1", listing) == before, output
+    on("m1", "! kubectl -n shop get pods -o name | grep -e -fetch-")

@@ -42,7 +42,7 @@ ACCEPTED = [
         step="If an input with an empty default",
     ),
     Accepted(
-        r"run (space-recovery|downgrade|backup)\b",
+        r"run (space-recovery|downgrade|backup|health-check)\b",
         r"\.steps\[\d+\]\.place\.line: ",
         "these built-in playbooks have more inputs, which move their steps down",
     ),

@@ -35,25 +35,21 @@ package enum PodTransfer {
             collecting: "kubectl", Array(kubectl.words.dropFirst()) + arguments, environment: nil)
         launch.errors = .inherited
         launch.hasTerminal = false
-        let size: Int64?
+        let end: Result<Int64, SessionFailure>
         do throws(FileProblem) {
             let file = try await AtomicFile.create(path, replacing: false)
             defer { file.discard() }
             let child = try await ChildProcess.start(launch)
-            do throws(FileProblem) { size = try await copy(child, to: file) } catch {
+            do throws(FileProblem) { end = try await copy(child, to: file) } catch {
                 await child.kill()
                 throw error
             }
         } catch { throw SessionFailure(.outputUnwritable, "\(error)") }
-        guard let size else {
-            throw SessionFailure(
-                .failed, "the backup has not arrived completely, so \(path) was not written", help: "try again")
-        }
-        return size
+        return try end.get()
     }
 
-    /// Nil if the checksum does not match.
-    private static func copy(_ child: ChildProcess, to file: AtomicFile) async throws(FileProblem) -> Int64? {
+    /// The size, or why the pod has not delivered the file.
+    private static func copy(_ child: ChildProcess, to file: AtomicFile) async throws(FileProblem) -> Result<Int64, SessionFailure> {
         var hasher = SHA256Hasher()
         var size: Int64 = 0
         var tail: [UInt8] = []
@@ -65,8 +61,16 @@ package enum PodTransfer {
             size += Int64(content.count)
             try await file.write(content)
         }
-        guard await child.finish() == .exited(0), tail == hasher.finalize() else { return nil }
+        let status = await child.finish()
+        guard status != .exited(Verdict.inputMissing.exitCode) else {
+            let help = "to list the backups, leave out the name"
+            return .failure(SessionFailure(.inputMissing, "\(file.path) was not written", help: help))
+        }
+        guard status == .exited(0), tail == hasher.finalize() else {
+            let cause = "the backup has not arrived completely, so \(file.path) was not written"
+            return .failure(SessionFailure(.failed, cause, help: "try again"))
+        }
         try await file.commit()
-        return size
+        return .success(size)
     }
 }

@@ -34,7 +34,8 @@ struct JobPod: Sendable {
 
     private static func dropResumption(from failure: inout FailureRecord?) {
         guard failure?.help?.contains(/\b[Rr]esume\b/) == true else { return }
-        failure?.help = "check the cluster, and then start the job again"
+        // The last line of the run says what to do instead.
+        failure?.help = nil
     }
 
     private func withWayToBackups(_ entry: Attention) -> Attention {

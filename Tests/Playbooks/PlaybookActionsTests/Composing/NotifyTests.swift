@@ -32,6 +32,25 @@ struct ChatTextTests {
         let escaped = "&lt;\u{301}&amp;\u{301}&gt;\u{301} @\u{200B}here\u{301} ]\u{200B}(\u{301}"
         #expect(text.utf8.starts(with: escaped.utf8), "\(text)")
     }
+
+    @Test(
+        "A long summary fits into 2,000 characters, and keeps the beginning of each entry",
+        arguments: ["a", "&", "😀", "@here "], [1, 5, 40])
+    func length(filler: String, entries: Int) throws {
+        let playbook = PlaybookIdentity(name: "backup", path: "", digest: "")
+        let long = String(repeating: filler, count: 3000)
+        var record = RunRecord(kind: .run, playbook: playbook, run: RunIdentity(id: "", started: .now()))
+        record.error = FailureRecord(kind: "failed", message: long)
+        record.raise((0..<entries).map { Attention(.memberDown, "m\($0) \(long)", help: "") }, accepting: [])
+        let json = PlaybookActions.Notification(record, job: "shop/nightly") { $0 }.json
+        let fields = try #require(try JSONSerialization.jsonObject(with: Data(json.utf8)) as? [String: Any])
+        let text = try #require(fields["text"] as? String)
+        #expect((1800...2000).contains(text.utf16.count))
+        #expect(text.hasPrefix("shop/nightly: backup: ") && text.contains("Shortened"))
+        #expect((0..<min(entries, 11)).allSatisfy { text.contains("Needs attention: m\($0) ") })
+        #expect(!text.replacing("&amp;", with: "").contains("&") && !text.contains("@here"))
+        #expect(fields["error"] as? String == long && (fields["attention"] as? [Any])?.count == entries)
+    }
 }
 
 extension OnRealClusters {

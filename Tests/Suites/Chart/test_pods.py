@@ -1,0 +1,253 @@
+"""What the jobs do on bad nights and after a deployment, and the way back to their backups."""
+
+import json
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+import unittest
+from http.server import BaseHTTPRequestHandler
+from pathlib import Path
+
+from chart import ALERT, BUCKET, CLAIM, REPOSITORY, TEAM_JOB, Release, jobs
+from kubelet import COMMAND, Member, Node, free_port
+
+sys.path.append(str(REPOSITORY / "Tests/Suites/Releases"))
+from web import Web  # noqa: E402
+
+HEARD = {"webhook": {"secret": "urls"}} | jobs(backup={"heartbeat": {"secret": "urls"}})
+
+
+class Scene(unittest.TestCase):
+    def setUp(self):
+        self.member, self.calls = Member(self), []
+        calls = self.calls
+
+        class Receiver(BaseHTTPRequestHandler):
+            def do_POST(self):
+                body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+                calls.append((self.path, self.headers["User-Agent"], body and json.loads(body)))
+                self.send_response(204)
+                self.end_headers()
+
+            do_GET = do_POST
+
+            def log_message(self, *_):
+                pass
+
+        receiver = self.serve(0)
+        receiver.RequestHandlerClass = Receiver
+        url, self.store_port = f"http://127.0.0.1:{receiver.server_address[1]}", free_port()
+        self.node = Node(self, urls={"webhook": url + "/webhook", "heartbeat": url + "/heartbeat"}, bucket={
+            "AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "secret-of-the-store", "AWS_REGION": "us-east-1",
+            "AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.store_port}"})
+
+    def serve(self, port):
+        server = Web("127.0.0.1", port)
+        self.addCleanup(server.stop)
+        return server
+
+    def told(self):
+        paths = [path for path, _, _ in self.calls]
+        self.calls.clear()
+        return paths
+
+    def fill(self):
+        for first in range(0, 1200, 100):
+            puts = "".join(f"put key/{number} value\n" for number in range(first, first + 100))
+            self.member.etcdctl("txn", text=f"\n{puts}\n\n")
+
+    def await_line(self, process, words):
+        self.assertTrue(any(words in line for line in iter(process.stdout.readline, "")), words)
+
+
+class Trouble(Scene):
+    def test_an_event_fails_one_run_after_the_webhook_and_the_heartbeat(self):
+        release = Release(self.member.start().values, CLAIM, ALERT, HEARD)
+        self.fill()
+        self.node.run(release, "etcd-backup")
+        self.assertEqual(self.told(), ["/heartbeat"])
+        [first] = self.node.root.glob("backups/shop/etcd-backup/*.db")
+        self.member.etcdctl("del", "--prefix", "key/")
+        log = self.node.run(release, "etcd-backup", 6)
+        fetch = f"etcd-playbook snapshot fetch shop/etcd-backup {first.name}"
+        self.assertIn(f"next: {fetch} ", log)
+        self.assertNotIn("--from /", log)
+        message = self.calls[0][2]
+        self.assertEqual((message["job"], message["verdict"]), ("shop/etcd-backup", "done"))
+        self.assertRegex(message["text"], f"(?s)^shop/etcd-backup: backup: .*{fetch}$")
+        self.assertEqual({agent for _, agent, _ in self.calls}, {"etcd-playbook"})
+        self.assertEqual(self.told(), ["/webhook", "/heartbeat"])
+        self.node.run(release, "etcd-backup")
+
+    def test_trouble_fails_no_hook_no_job_that_accepts_it_and_no_job_without_the_alert(self):
+        self.member.start()
+        cases = [("etcd-backup-hook", ALERT, {"afterDeploy": True}), ("etcd-backup", {}, {}),
+                 ("etcd-backup", ALERT, {"inputs": {"accept": ["mass-deletion"]}})]
+        for name, alert, job in cases:
+            release, node = Release(self.member.values, CLAIM, alert, jobs(backup=job)), Node(self)
+            self.fill()
+            node.run(release, name)
+            self.member.etcdctl("del", "--prefix", "key/")
+            self.assertIn("[mass-deletion]", node.run(release, name))
+
+    def test_an_entry_without_a_command_also_says_how_to_reach_its_files(self):
+        release = Release(self.member.start().values, CLAIM)
+        self.node.run(release, "etcd-backup")
+        log = self.node.run(Release(Member(self).start().values, CLAIM), "etcd-backup")
+        self.assertRegex(log, r"\[other-cluster-backups\].* next: etcd-playbook snapshot fetch shop/etcd-backup$")
+
+    def test_one_of_several_contexts_needs_attention(self):
+        other = Member(self).start()
+        contexts = {name: {"endpoints": [one.url]} for name, one in (("a", self.member.start()), ("b", other))}
+        root = self.node.root
+        (root / "etcd-playbook").mkdir()
+        (root / "etcd-playbook/contexts.yaml").write_text(json.dumps({"contexts": contexts}))
+        words = [COMMAND, "run", "backup", "--context", "a,b", "--set", "folder=backups/{context}",
+                 "--fail-on-attention"]
+        variables = {"XDG_CONFIG_HOME": root, "XDG_STATE_HOME": root, "ETCD_PLAYBOOK_POD_JOB": "shop/fleet"}
+        self.fill()
+        for code in 0, 6, 0:
+            done = subprocess.run(words, env=variables, cwd=root, capture_output=True, stdin=subprocess.DEVNULL)
+            self.assertEqual(done.returncode, code, done)
+            self.member.etcdctl("del", "--prefix", "key/")
+        self.assertEqual(len(list(root.glob("backups/b/*.db"))), 3)
+
+    def test_the_health_check_calls_the_webhook_or_the_heartbeat(self):
+        self.member.start()
+        for voters, code, path in (1, 0, "/heartbeat"), (3, 1, "/webhook"):
+            check = jobs(backup={"playbook": "health-check", "inputs": {"voters": voters}})
+            log = self.node.run(Release(self.member.values, HEARD, check), "etcd-backup", code)
+            self.assertEqual(self.told(), [path])
+        self.assertEqual(log.count("not 3"), 1, log)
+
+    def test_a_stopped_run_does_not_advise_resume(self):
+        self.member.start()
+
+        def release(timeout, *args):
+            """With arguments, the run goes on after its wait."""
+            steps = [{"action": "put", "with": {"key": "a", "value": "${{ run.id }}"}},
+                     {"action": "wait-for", "with": {"until": "len(cluster.members) == 2"}, "timeout": timeout,
+                      "on-failure": "continue" if args else "stop"},
+                     {"action": "put", "with": {"key": "b", "value": "${{ run.id }}"}}]
+            job = {"playbookText": json.dumps({"version": 2, "name": "slow", "steps": steps}), "args": args}
+            return Release(self.member.values, jobs(backup=job))
+
+        endless = release("1h")
+        process = self.node.start(endless, endless.pods["etcd-backup"])
+        self.await_line(process, "[2/3]")
+        process.send_signal(signal.SIGTERM)
+        logs = [self.node.finish(process, 143), Node(self).run(release("1s"), "etcd-backup", 1),
+                Node(self).run(release("6s", "--max-duration", "5s"), "etcd-backup", 4)]
+        for log in logs:
+            self.assertEqual(log.count("start the job again"), 1, log)
+            self.assertNotIn("resume", log.lower())
+            errors = re.findall("error: (.{20})", log)
+            self.assertTrue(errors and len(set(errors)) == len(errors), log)
+
+
+class Outages(Scene):
+    def test_a_job_waits_for_its_cluster_and_its_store_and_then_saves_one_backup(self):
+        for late in "cluster", "store":
+            release = Release(self.member.values, BUCKET, ALERT, HEARD)
+            if late == "cluster":
+                store = Web("127.0.0.1", self.store_port)
+            process = self.node.start(release, release.pods["etcd-backup"])
+            self.await_line(process, "Trying again for up to 3m")
+            if late == "cluster":
+                self.member.start()
+            else:
+                store = Web("127.0.0.1", self.store_port)
+            self.assertNotIn("error", self.node.finish(process, 0))
+            store.stop()
+            self.assertEqual(len([name for name in store.objects if name.endswith(".db")]), 1)
+            self.assertEqual(self.told(), ["/heartbeat"])
+
+    def test_the_wait_ends_with_one_error_and_one_message(self):
+        job = jobs(backup={"args": ["--wait-reachable=2s"]})
+        log = self.node.run(Release(self.member.values, CLAIM, HEARD, job), "etcd-backup", 69)
+        self.assertEqual((log.count("Trying again"), log.count("Connection refused")), (1, 1), log)
+        self.assertNotIn("warning", log)
+        self.assertEqual(self.told(), ["/webhook"])
+
+    def test_a_signal_ends_the_wait(self):
+        release = Release(self.member.values, CLAIM)
+        process = self.node.start(release, release.pods["etcd-backup"])
+        self.await_line(process, "Trying again")
+        process.send_signal(signal.SIGTERM)
+        self.node.finish(process, 143)
+
+    def test_a_change_and_a_backup_happen_once_if_another_place_stays_away(self):
+        self.member.start()
+        job = {"secret": "bucket", "args": ["--wait-reachable", "9s"], "inputs": {"second_folder": "s3://b/second"}}
+        self.node.run(Release(self.member.values, CLAIM, jobs(backup=job)), "etcd-backup", 69)
+        self.assertEqual(len(list(self.node.root.glob("backups/**/*.db"))), 1)
+
+
+class Deployment(Scene):
+    def test_the_example_for_teams_deploys_its_users_and_keys_twice(self):
+        passwords = {name: f"password-of-{name}\n" for name in ("root", "orders", "database.password")}
+        node = Node(self, passwords=passwords, etcd={"password": "password-of-root"})
+        login = {"etcd": {"password": {"secret": "etcd"}}}
+        release = Release(self.member.start().values, login, ALERT, jobs(backup=None, deploy=TEAM_JOB))
+        for _ in range(2):
+            log = node.run(release, "etcd-deploy-hook")
+            self.assertNotRegex(log, "password-of|takes precedence")
+        self.member.etcdctl("--user", "orders:password-of-orders", "put", "/tenants/orders/a", "1")
+        keys = self.member.etcdctl("--user", "root:password-of-root", "get", "--prefix", "/config/")
+        self.assertRegex(keys, "(?s)password-of-database.password.*/config/log-level\ndebug")
+
+
+class WayBack(Scene):
+    def setUp(self):
+        super().setUp()
+        self.release = Release(self.member.start().values, CLAIM, HEARD, jobs(backup={"afterDeploy": True}))
+        self.cluster = self.node.root / "cluster"
+        self.cluster.mkdir()
+        for found in self.release.of_kind("CronJob") + self.release.of_kind("Job"):
+            text = json.dumps(found).replace('"/backups', f'"{self.node.root}/backups')
+            (self.cluster / f"{found['kind'].lower()}-{found['metadata']['name']}").write_text(text)
+        kubectl = self.node.root / "kubectl"
+        script = shlex.join([sys.executable, str(Path(__file__).with_name("kubectl.py"))])
+        kubectl.write_text(f'#!/bin/sh\nexec {script} "$@"\n')
+        kubectl.chmod(0o700)
+
+    def fetch(self, *words, code=0, fault=""):
+        variables = os.environ | {"PATH": str(self.node.root), "CLUSTER": str(self.cluster), "FAULT": fault}
+        done = subprocess.run([COMMAND, "snapshot", "fetch", *words], env=variables, cwd=self.node.root, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, code, done.stdout)
+        self.assertFalse(list(self.cluster.glob("pod-*")))
+        return " ".join(done.stdout.split())
+
+    def test_a_backup_of_a_schedule_or_a_hook_arrives_whole(self):
+        for number in range(3):
+            self.member.etcdctl("put", f"large/{number}", text="x" * 900_000)
+        for job in "etcd-backup", "etcd-backup-hook":
+            self.node.run(self.release, job)
+            [name] = re.findall(r"etcd-\w+\.db", self.fetch(f"shop/{job}"))
+            original = self.node.root / "backups/shop" / job / name
+            self.fetch(f"shop/{job}", name)
+            self.fetch(f"shop/{job}", str(original), "--to", f"{job}.db")
+            for copy in self.node.root / name, self.node.root / f"{job}.db":
+                self.assertEqual((copy.read_bytes(), copy.stat().st_mode & 0o777), (original.read_bytes(), 0o600))
+            self.assertIn("--to", self.fetch(f"shop/{job}", name, code=73))
+            (self.node.root / name).unlink()
+        spec, model = json.loads((self.cluster / "last").read_text())["spec"], self.release.pods["etcd-backup"].spec
+        self.assertEqual(spec["securityContext"], model["securityContext"])
+        self.assertNotRegex(json.dumps(spec), "[sS]ecret")
+        self.assertIn(("backups", True), [(m["name"], m.get("readOnly")) for m in spec["containers"][0]["volumeMounts"]])
+
+    def test_each_failure_names_its_cause_and_leaves_no_file_and_no_pod(self):
+        self.assertIn("backups/shop/etcd-backup", self.fetch("shop/etcd-backup", code=66))
+        self.node.run(self.release, "etcd-backup")
+        [backup] = self.node.root.glob("backups/**/*.db")
+        before = set(self.node.root.iterdir())
+        self.assertIn("not arrived completely", self.fetch("shop/etcd-backup", backup.name, code=1, fault="cut"))
+        self.assertIn("No such file", self.fetch("shop/etcd-backup", "other.db", code=66))
+        self.assertIn("the claim is in use", self.fetch("shop/etcd-backup", backup.name, code=66, fault="pending"))
+        self.assertIn("no CronJob or Job shop/other", self.fetch("shop/other", code=66))
+        self.assertIn("NAMESPACE/NAME", self.fetch("etcd-backup", code=64))
+        self.assertEqual(set(self.node.root.iterdir()), before)
