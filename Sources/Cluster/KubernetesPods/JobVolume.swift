@@ -89,7 +89,11 @@ package struct JobVolume: Sendable {
             // If the command is killed, its pod must not keep the volume from the next night's job.
             "activeDeadlineSeconds": .number(7200), "terminationGracePeriodSeconds": .number(1),
         ])
-        let metadata = template["metadata"]?.only(["labels", "annotations"])
+        // With the labels that Kubernetes adds to the template of a Job, the pod would count as one of that Job's.
+        let labels = template["metadata"]?["labels"]?.filter {
+            !$0.hasSuffix("controller-uid") && !$0.hasSuffix("job-name")
+        }
+        let metadata = template["metadata"]?.only(["annotations"]).adding(["labels": labels ?? .fields([:])])
         return .fields(["metadata": metadata ?? .fields([:]), "spec": spec ?? .fields([:])])
     }
 
@@ -101,6 +105,7 @@ package struct JobVolume: Sendable {
 extension Tree {
     private var members: [String: Tree] { if case .fields(let fields) = self { fields } else { [:] } }
 
-    fileprivate func only(_ names: Set<String>) -> Tree { .fields(members.filter { names.contains($0.key) }) }
+    fileprivate func filter(_ isKept: (String) -> Bool) -> Tree { .fields(members.filter { isKept($0.key) }) }
+    fileprivate func only(_ names: Set<String>) -> Tree { filter(names.contains) }
     fileprivate func adding(_ more: [String: Tree]) -> Tree { .fields(members.merging(more) { $1 }) }
 }

@@ -179,7 +179,7 @@ class Outages(Scene):
         process.send_signal(signal.SIGTERM)
         self.node.finish(process, 143)
 
-    def test_a_change_and_a_backup_happen_once_if_another_place_stays_away(self):
+    def test_a_backup_is_saved_once_if_another_place_stays_away(self):
         self.member.start()
         job = {"secret": "bucket", "args": ["--wait-reachable", "9s"], "inputs": {"second_folder": "s3://b/second"}}
         self.node.run(Release(self.member.values, CLAIM, jobs(backup=job)), "etcd-backup", 69)
@@ -207,6 +207,10 @@ class WayBack(Scene):
         self.cluster = self.node.root / "cluster"
         self.cluster.mkdir()
         for found in self.release.of_kind("CronJob") + self.release.of_kind("Job"):
+            if found["kind"] == "Job":
+                found["spec"]["template"]["metadata"]["labels"] |= {
+                    start + name: "hook" for start in ("", "batch.kubernetes.io/")
+                    for name in ("job-name", "controller-uid")}
             text = json.dumps(found).replace('"/backups', f'"{self.node.root}/backups')
             (self.cluster / f"{found['kind'].lower()}-{found['metadata']['name']}").write_text(text)
         kubectl = self.node.root / "kubectl"
@@ -235,10 +239,13 @@ class WayBack(Scene):
                 self.assertEqual((copy.read_bytes(), copy.stat().st_mode & 0o777), (original.read_bytes(), 0o600))
             self.assertIn("--to", self.fetch(f"shop/{job}", name, code=73))
             (self.node.root / name).unlink()
-        spec, model = json.loads((self.cluster / "last").read_text())["spec"], self.release.pods["etcd-backup"].spec
-        self.assertEqual(spec["securityContext"], model["securityContext"])
+        pod = json.loads((self.cluster / "last").read_text())
+        spec = pod["spec"]
+        self.assertEqual({name.split("/")[0] for name in pod["metadata"]["labels"]}, {"app.kubernetes.io"})
+        self.assertEqual(spec["securityContext"], self.release.pods["etcd-backup"].spec["securityContext"])
         self.assertNotRegex(json.dumps(spec), "[sS]ecret")
-        self.assertIn(("backups", True), [(m["name"], m.get("readOnly")) for m in spec["containers"][0]["volumeMounts"]])
+        mounts = {mount["name"]: mount.get("readOnly") for mount in spec["containers"][0]["volumeMounts"]}
+        self.assertEqual(mounts, {"backups": True, "temporary": None})
 
     def test_each_failure_names_its_cause_and_leaves_no_file_and_no_pod(self):
         self.assertIn("backups/shop/etcd-backup", self.fetch("shop/etcd-backup", code=66))

@@ -176,7 +176,7 @@ class Conventions(unittest.TestCase):
 
     def test_as_a_dependency_it_leaves_that_name_to_the_parent(self):
         for alias, values, start, folder in (
-            (None, {}, "etcd-etcd-playbook", "etcd"), ("storeBackups", {}, "etcd-store-backups", "etcd-store-backups"),
+            (None, {}, "etcd-etcd-playbook", "etcd"), ("Store_backups", {}, "etcd-store-backups", "etcd-store-backups"),
             ("other", {"fullnameOverride": "etcd"}, "etcd", "etcd"),
         ):
             parent, scope = Path(self.enterContext(tempfile.TemporaryDirectory())), alias or "etcd-playbook"

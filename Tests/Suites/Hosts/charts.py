@@ -175,7 +175,9 @@ def deploy(tool, password):
     for name in "root", "orders", "database.password":
         secret = password if name == "root" else f"the-password-of-{name}"
         write("m1", f"examples/team/secrets/staging/{name}", secret)
-    script = block(PAGE, "team=examples/team")
+    # The hosts have no Git.
+    listing = "find $team -type f -not -path '*/secrets/*' -printf '%P '"
+    script = block(PAGE, "team=examples/team").replace("git -C $team ls-files", listing)
     log = on("m1", script)
     assert not re.search(f"other users can read|the-password-of|{password}", log), log
     expect(on("m1", f"{tool} get --prefix /config/ --context shop"), "debug", "the-password-of-database.password")

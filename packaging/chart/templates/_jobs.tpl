@@ -71,7 +71,7 @@ not be called by other runs.
 {{/* How the name of each object begins. As a dependency, the bare name of the release belongs to the parent. */}}
 {{- define "etcd-playbook.fullname" -}}
 {{- $isDependency := contains "/charts/" .Template.BasePath -}}
-{{- .Values.fullnameOverride | default (ternary (printf "%s-%s" .Release.Name (kebabcase .Chart.Name)) .Release.Name $isDependency) -}}
+{{- .Values.fullnameOverride | default (ternary (printf "%s-%s" .Release.Name (lower .Chart.Name | replace "_" "-")) .Release.Name $isDependency) -}}
 {{- end -}}
 
 {{/* The same for the folders of backups. Only under an alias can a release have this chart twice. */}}

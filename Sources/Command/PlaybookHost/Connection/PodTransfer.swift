@@ -49,7 +49,9 @@ package enum PodTransfer {
     }
 
     /// The size, or why the pod has not delivered the file.
-    private static func copy(_ child: ChildProcess, to file: AtomicFile) async throws(FileProblem) -> Result<Int64, SessionFailure> {
+    private static func copy(_ child: ChildProcess, to file: AtomicFile) async throws(FileProblem) -> Result<
+        Int64, SessionFailure
+    > {
         var hasher = SHA256Hasher()
         var size: Int64 = 0
         var tail: [UInt8] = []
