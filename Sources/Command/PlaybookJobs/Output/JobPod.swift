@@ -33,7 +33,7 @@ struct JobPod: Sendable {
     }
 
     private static func dropResumption(from failure: inout FailureRecord?) {
-        guard failure?.help?.contains(/\b[Rr]esume\b/) == true else { return }
+        guard [.resume, .assume].contains(failure?.next) || failure?.kind == Verdict.unknown.rawValue else { return }
         // The last line of the run says what to do instead.
         failure?.help = nil
     }
