@@ -29,7 +29,7 @@ export -f check
 # A copy keeps the test away from real secrets, contexts and journals.
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cp -r "$(dirname "$0")"/{config,env,lib,migrations,playbooks} "$work"
+cp -r "$(dirname "$0")"/{config,env,lib,migrations,playbooks,templates} "$work"
 cd "$work"
 export XDG_CONFIG_HOME=$work XDG_STATE_HOME=$work
 umask 077

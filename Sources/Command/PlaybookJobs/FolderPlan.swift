@@ -129,7 +129,7 @@ package struct FolderPlan: Sendable {
                 actions: Catalog.all.declarations, allowsLiteralSecrets: request.permissions.allowsLiteralSecrets,
                 readInclude: IncludedFiles.reader(for: path, shipped: Catalog.all.playbooks))
             let checked = (try? await PlaybookFiles.read(path)).map { checker.check($0, name: path) }
-            included.formUnion(checked?.included.map { absolutePath($0.name) } ?? [])
+            included.formUnion(checked?.otherSources.map { absolutePath($0.name) } ?? [])
             all.append((path, checked?.playbook))
         }
         return all.filter {

@@ -57,6 +57,7 @@ package struct PlanFile: Sendable {
             expires: expires, inputs: inputs, inputsDigest: SavedPlanFile.digest(of: inputs), plan: plan)
         saved.review = planned.review
         saved.files = copy?.files(of: plan.playbook) ?? []
+        saved.templates = copy?.templateDigests ?? []
         do {
             let text = try JSONReport.render(saved, output.redactor)
             let file = try await AtomicFile.create(path, replacing: true)
@@ -88,7 +89,7 @@ package struct PlanFile: Sendable {
             saved.files.isEmpty
             ? "\nThe run also needs \(plan.playbook.path): it may contain secrets, so the saved plan has no copy of it."
             : ""
-        let sources = planned.sourceFiles.subtracting(plan.filesOfSteps).sorted()
+        let sources = planned.sourceFiles.subtracting(plan.filesOfSteps).union(saved.templates.map(\.name)).sorted()
         let reads = sources.isEmpty ? "" : "\nThe run also reads \(HumanValue.list(sources))."
         output.console.say("Saved to \(path). Valid until \(expires).\(need)\(reads)\nTo apply it: \(command)")
     }

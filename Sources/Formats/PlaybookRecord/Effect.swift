@@ -1,3 +1,5 @@
+package import PlaybookLanguage
+
 /// One predicted change of a step, with the state before and after it.
 package struct Effect: Sendable, Hashable, Codable {
     /// Unique within its step. Plan, journal and report use it to identify the effect.
@@ -26,6 +28,8 @@ package struct Effect: Sendable, Hashable, Codable {
         package var new: [UInt8]?
         /// Whether the key is written from a secret, so that no flag shows either value.
         package var isSecret = false
+        /// The paths of a JSON document that change. A plan shows them instead of either value.
+        package var document: DocumentChange?
         /// The keys of its step whose new values come from an encrypted file.
         package var decrypted = DecryptedKeys.listed([])
         /// None of the keys that the effect overwrites or deletes was written after this revision. Nil if it loses no

@@ -118,6 +118,8 @@ package struct RunIdentity: Sendable, Hashable, Codable {
     /// Who has triggered the CI job, and the commit that it runs on; nil outside CI.
     package var actor: String?
     package var commit: String?
+    /// The user of its login, or the common name of its client certificate; nil if it had neither, and for a plan.
+    package var etcdUser: String?
 
     /// - Parameter person: who started it; an empty name counts as unknown.
     package init(
@@ -137,6 +139,7 @@ package struct RunIdentity: Sendable, Hashable, Codable {
         host = person.host.isEmpty ? nil : person.host
         actor = person.actor
         commit = person.commit
+        etcdUser = person.etcdUser
     }
 }
 

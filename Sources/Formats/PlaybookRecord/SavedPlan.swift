@@ -17,14 +17,29 @@ package struct SavedPlan: Sendable {
     /// The playbook and the files that it includes; empty in version 1, and if they have anything that plans hide.
     package var files: [File] = []
 
+    /// The templates of the playbook, which the run reads again.
+    package var templates: [Template] = []
+
     /// What the plan is bound to; nil up to version 2.
     package var review: Review?
 
     /// Version 2 plans each step on the result of the earlier ones. It adds the playbook, the digests of the effects'
     /// facts, and the revisions at which the keys were reviewed. Version 3 adds ``review``. Version 4 says which
     /// effects a run may leave out, and carries the playbook without its comments. Version 5 leaves hidden values out of
-    /// the labels of loop items.
-    package static let version = 5
+    /// the labels of loop items. Version 6 adds ``templates``.
+    package static let version = 6
+
+    /// A template without its text, which plans hide.
+    package struct Template: Sendable, Codable {
+        package var name: String
+        /// The digest of its unevaluated text.
+        @Exact package var digest: String
+
+        package init(name: String, digest: String) {
+            self.name = name
+            self.digest = digest
+        }
+    }
 
     /// What the reviewer has seen, beyond the record of the plan. All texts are digests.
     package struct Review: Sendable, Codable {
@@ -99,6 +114,7 @@ package struct SavedPlan: Sendable {
 extension SavedPlan: Codable {
     private enum Key: String, CodingKey {
         case savedPlan, expires, inputs, inputsDigest, plan, valueDigests, reviewedRevisions, factDigests, files, review
+        case templates
     }
 
     /// The digests are a list of their own, in the order of the effects, with an empty text for an effect without a
@@ -119,6 +135,7 @@ extension SavedPlan: Codable {
         let facts = plan.steps.flatMap(\.effects).map { $0.facts?.text ?? "" }
         try object.encode(Exact(wrappedValue: facts), forKey: .factDigests)
         try object.encode(files, forKey: .files)
+        if !templates.isEmpty { try object.encode(templates, forKey: .templates) }
         try object.encodeIfPresent(review, forKey: .review)
     }
 
@@ -135,6 +152,7 @@ extension SavedPlan: Codable {
         var revisions = (savedPlan > 1 ? try object.decode([Int64].self, forKey: .reviewedRevisions) : [])[...]
         var facts = (savedPlan > 1 ? try object.decode([String].self, forKey: .factDigests) : [])[...]
         files = try object.decodeIfPresent([File].self, forKey: .files) ?? []
+        templates = try object.decodeIfPresent([Template].self, forKey: .templates) ?? []
         review = savedPlan > 2 ? try object.decode(Review.self, forKey: .review) : nil
         if let review, review.steps.map(\.effects.count) != plan.steps.map(\.effects.count) {
             throw DecodingError.dataCorruptedError(forKey: .review, in: object, debugDescription: "other effects")

@@ -19,20 +19,32 @@ package struct YAMLDocument: Sendable {
     package static func parse(
         _ bytes: [UInt8], name: String, options: YAMLOptions = .strict
     ) -> YAMLDocument {
-        guard bytes.count <= options.limits.bytes else {
-            let problem = SyntaxProblem.fileTooLarge(options.limits.bytes)
-            return YAMLDocument(source: SourceText(name: name, text: ""), root: nil, problems: [problem])
+        let (source, problem) = decode(bytes, name: name, limit: options.limits.bytes)
+        if let problem { return YAMLDocument(source: source, root: nil, problems: [problem]) }
+        let document = compose(source, options)
+        guard !document.problems.isEmpty, let joined = SurrogatePairs.joined(in: Array(source.text.utf8)) else {
+            return document
         }
+        var again = compose(SourceText(name: name, text: String(decoding: joined, as: UTF8.self)), options)
+        again.source = source
+        return again.root?.hasLiteralWideEscape == true ? document : again
+    }
+
+    /// The text of a file without its byte-order mark, and the first reason why it cannot be a part of a playbook.
+    package static func decode(
+        _ bytes: [UInt8], name: String, limit: Int = YAMLLimits().bytes
+    ) -> (source: SourceText, problem: SyntaxProblem?) {
+        guard bytes.count <= limit else { return (SourceText(name: name, text: ""), .fileTooLarge(limit)) }
         let wide = WideText(bytes)
         let text = wide?.utf8 ?? bytes
-        if let problem = wide?.problem ?? TextCheck.firstProblem(in: text, isConverted: wide != nil) {
-            let source = SourceText(name: name, text: String(decoding: text, as: UTF8.self))
-            return YAMLDocument(source: source, root: nil, problems: [problem])
-        }
-        let body = text.starts(with: TextCheck.byteOrderMark) ? Array(text.dropFirst(3)) : text
-        let source = SourceText(name: name, text: String(decoding: body, as: UTF8.self))
+        let problem = wide?.problem ?? TextCheck.firstProblem(in: text, isConverted: wide != nil)
+        let body = problem == nil && text.starts(with: TextCheck.byteOrderMark) ? text.dropFirst(3) : text[...]
+        return (SourceText(name: name, text: String(decoding: body, as: UTF8.self)), problem)
+    }
+
+    private static func compose(_ source: SourceText, _ options: YAMLOptions) -> YAMLDocument {
         var composer = Composer(source, options: options)
-        let root = composer.compose(body)
+        let root = composer.compose(Array(source.text.utf8))
         return YAMLDocument(source: source, root: root, problems: composer.problems, aliases: composer.aliases)
     }
 

@@ -1,20 +1,30 @@
 """Flows that end in the values or the prefixes of keys: named secrets, encrypted layers, and empty values."""
 
+import hashlib
 import json
+import re
 import subprocess
 
 from flows import LOST, MARK, Confidential, Flow
 from Plans.invent import step
 from routes import Cargo, in_steps, inserted, put
 
+# A template with its text in place of its path, as it stands in the steps until the files are written.
+TEMPLATE = r'\{"template": ("(?:[^"\\]|\\.)*")\}'
+
 
 class NamedSecret(Confidential):
-    """A secret inside a value. The route carries another part of that value, and each playbook declares the secret."""
+    """A secret inside a value. The route carries another part of that value, and each playbook declares the secret.
+
+    The value stands in the playbook, or in a template.
+    """
 
     hides_from_journal = has_secrets = nests = True
 
     def add_flow(self):
         self.secret, self.earlier = self.mark() + '"\\', self.mark()
+        if self.random.random() < 0.5:
+            self.secret += f'\n\\n "{self.mark()}": \\'
         sources = [{"env": "PASSWORD_DB"}, {"file": "password"}, {"command": ["cat", "password"]}]
         self.source = self.random.choice(sources)
         self.flags = ["--allow-command"]
@@ -32,8 +42,15 @@ class NamedSecret(Confidential):
 
     def use(self):
         write = self.writer()
+        password = self.random.choice([inserted("json(secrets.database)"), f'"{inserted("secrets.database")}"'])
+
+        def document(user):
+            return f'{{"user": "{inserted(user)}", "password": {password}}}'
+
         value = self.random.choice([
-            lambda user: f'{{"user": "{inserted(user)}", "password": {inserted("json(secrets.database)")}}}',
+            document, document,
+            lambda user: {"template": document(user) + "\n"}, lambda user: {"template": document(user)},
+            lambda user: {"template": f"user={inserted(user)}\npassword={inserted('secrets.database')}\n"},
             lambda user: inserted(f"join([{user}, secrets.database], ':')"),
             lambda _user: inserted("secrets.database"),
             lambda _user: {"env": "PASSWORD_" + inserted("'DB'")}])
@@ -64,7 +81,30 @@ class NamedSecret(Confidential):
     def files(self, is_composed):
         for playbook in self.sections, *self.called.values():
             playbook["secrets"] = {"database": self.source}
-        return super().files(is_composed)
+        templates = {}
+
+        def stored(match):
+            text = json.loads(match[1])
+            name = f"t{hashlib.sha256(text.encode()).hexdigest()[:8]}.{'json' if text.startswith('{') else 'conf'}"
+            templates[name] = text
+            return json.dumps({"template": name})
+
+        playbooks = {name: re.sub(TEMPLATE, stored, text) for name, text in super().files(is_composed).items()}
+        return playbooks | templates
+
+    def wrong_values(self, keys):
+        for key, value in keys.items():
+            if not key.endswith("/secret"):
+                continue
+            if not value.startswith("{"):
+                if self.secret not in value:
+                    yield f"{key} lacks the secret: {value!r}"
+                continue
+            try:
+                if json.loads(value)["password"] != self.secret:
+                    yield f"{key} has another password: {value!r}"
+            except json.JSONDecodeError:
+                yield f"{key} is not JSON: {value!r}"
 
     def prepare(self, folder, is_current=True):
         secret = self.secret if is_current else self.earlier

@@ -94,6 +94,10 @@ class Flow:
     def add_similar_input(self):
         self.add_input("token_ttl", VISIBLE, "ttl", self.random.randint(0, 1))
 
+    def wrong_values(self, keys):
+        """What is wrong with the values after a complete run."""
+        return []
+
     def files(self, is_composed):
         steps, called = (self.composed, self.called) if is_composed else (self.written, {})
         main = {"name": "p", "inputs": self.inputs, **self.sections, "steps": steps}

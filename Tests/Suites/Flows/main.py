@@ -4,6 +4,7 @@ The judges share nothing with the checker:
 
   hidden    A marked value appears in no output or journal that the manual promises to keep it from. No hash in a
             saved plan or a journal changes with a named secret.
+  exact     Each value has the exact secret, and one that is written as JSON parses.
   resumed   A resume that succeeds leaves the keys of an undisturbed run. It succeeds if no work used the outcome.
   written   The same playbook, written out without calls, ends in the same way. That includes its refusal.
 """
@@ -184,6 +185,8 @@ def differences(found, expected):
 
 def judge(flow, undisturbed, composed, written):
     """Yields the name of a judge and its complaint."""
+    for complaint in flow.wrong_values(undisturbed.keys):
+        yield "exact", complaint
     if flow.must_print not in composed.printed:
         yield "written", f"the composed form does not print {flow.must_print!r}"
     if flow.is_refused and (composed.code == 0 or composed.keys != flow.keys_before):

@@ -148,9 +148,11 @@ def old_value_beside_a_step_that_does_not_run(scene):
     delete = step("delete", key="/shop/db")
     fails = step("assert", that=["false"])
     named_by_item = each(["BASE"], step("put", key="/shop/db", value={"env": "DATA${{ item }}"}))
-    for writer in [*writers(DOCUMENT), named_by_item]:
+    # A plan does without the secret of a JSON value.
+    lacking = [(0, writer) for writer in writers(DOCUMENT)] + [(78, one) for one in [*writers(SECRET), named_by_item]]
+    for without_secret, writer in lacking:
         for code, steps, secret in (
-                (78, [writer], None), (0, [{"when": "false", "block": [writer]}], PASSWORD),
+                (without_secret, [writer], None), (0, [{"when": "false", "block": [writer]}], PASSWORD),
                 (1, [fails, writer], PASSWORD)):
             scene.write("main", [delete, *steps], secrets=SECRETS)
             scene.expect(code, "plan", "main.yaml", "--show-values", says=["/shop/db"], omits=[OLDER], DATABASE=secret)

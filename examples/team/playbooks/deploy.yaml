@@ -1,5 +1,6 @@
 version: 2
 name: deploy
+contexts: [staging, production]
 inputs:
   tenants:
     type: list
@@ -33,5 +34,5 @@ steps:
       from: [config/base, "config/${{ run.context }}"]
       keys:
         - key: /config/database
-          value: '{"user": "shop", "password": ${{ json(secrets.database) }}}'
+          value: {template: ../templates/database.json}
   - include: ../migrations/001-schema.yaml

@@ -1,5 +1,6 @@
 version: 2
 name: nightly
+contexts: [staging, production]
 inputs:
   keep: {type: integer, default: 8}
   tenants: {type: list, of: {name: string, reads: {type: list, of: string, default: []}}}

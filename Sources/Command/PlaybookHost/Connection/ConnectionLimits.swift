@@ -1,3 +1,4 @@
+import ClusterReading
 import EtcdClient
 import PlaybookLanguage
 
@@ -25,6 +26,18 @@ package struct ConnectionLimits: Sendable {
         merged.maxRequestBytes = maxRequestBytes ?? weaker.maxRequestBytes
         merged.maxReceiveBytes = maxReceiveBytes ?? weaker.maxReceiveBytes
         return merged
+    }
+
+    /// In a file of Go's client, a number without a unit means nanoseconds. No request can succeed within a few of
+    /// them, so a healthy cluster would seem to be down.
+    func expectUsableTimeouts(in path: String) throws(StepFailure) {
+        for case (let name, let timeout?) in [("dial-timeout", dialTimeout), ("request-timeout", requestTimeout)]
+        where timeout > .zero && timeout < .milliseconds(1) {
+            throw StepFailure(
+                .configuration,
+                "\(name) in \(path) is \(PlaybookDuration(timeout)), which is too short for any request",
+                help: "a number without a unit means nanoseconds; write a unit, as in \(name): 5s")
+        }
     }
 
     func apply(to configuration: inout EtcdConfiguration) {

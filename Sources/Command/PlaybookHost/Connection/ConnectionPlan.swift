@@ -48,6 +48,7 @@ package struct ConnectionPlan: Sendable {
             if let context, !named.hasPlace { throw .noEndpoints(in: "the context \(context.name)") }
             settings = named.over(variables).over(.defaults).takingPassword(from: environment)
             try settings.expectNoQuotes(environment)
+            warnings += settings.oldVariables(in: environment)
             if let clusterFile { try Self.requireEndpoints(settings, of: clusterFile) }
             if clusterFile == nil, context == nil, !named.over(variables).describesServer,
                 let hint = NodeCluster.hint(environment)
@@ -116,7 +117,7 @@ package struct ConnectionPlan: Sendable {
             if let file = bound.file { try requireEndpoints(merged, of: file.value) }
             var plan = ConnectionPlan(
                 login.isSent ? merged.takingPassword(from: environment) : merged,
-                notes + login.warnings + surprises(login.flags, own))
+                notes + login.warnings + surprises(login.flags, own) + merged.oldVariables(in: environment))
             if !login.isSent { plan.loginHelp = login.warnings.first }
             return plan
         } catch { throw SessionFailure(error) }

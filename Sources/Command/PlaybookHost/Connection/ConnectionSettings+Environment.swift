@@ -56,6 +56,19 @@ extension ConnectionSettings {
         }
     }
 
+    /// Warnings about the names that etcdctl had for the v2 API, if nothing else gives these settings what they name.
+    func oldVariables(in environment: HostEnvironment) -> [String] {
+        let variables = [
+            ("ETCDCTL_CA_FILE", "ETCDCTL_CACERT", trustedCAFile),
+            ("ETCDCTL_CERT_FILE", "ETCDCTL_CERT", certificate?.certFile),
+            ("ETCDCTL_KEY_FILE", "ETCDCTL_KEY", certificate?.keyFile),
+        ]
+        return variables.compactMap { old, new, setting in
+            environment[old] != nil && setting == nil
+                ? "\(old) is ignored, as it is by etcdctl; set \(new) instead" : nil
+        }
+    }
+
     /// The elements of `--endpoints` and `ETCDCTL_ENDPOINTS`, which are separated by commas outside of double quotes.
     package static func list(_ text: String) -> [String] {
         var elements = [""]

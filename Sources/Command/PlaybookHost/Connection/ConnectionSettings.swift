@@ -155,13 +155,15 @@ extension ConnectionSettings {
     package static func file(
         _ path: String, _ redactor: Redactor
     ) throws(StepFailure) -> (settings: ConnectionSettings, warnings: [String]) {
-        do throws(EtcdError) {
-            let file = try EtcdConfigurationFile(path: path)
-            var settings = ConnectionSettings(file.configuration, redactor)
-            let holdsSecret = file.configuration.password != nil || file.configuration.token != nil
-            if holdsSecret { settings.accessWarning = SecretFile.warning(about: path) }
-            return (settings, file.warnings + [settings.accessWarning].compactMap(\.self))
-        } catch { throw StepFailure(.configuration, error.message) }
+        let file: EtcdConfigurationFile
+        do throws(EtcdError) { file = try EtcdConfigurationFile(path: path) } catch {
+            throw StepFailure(.configuration, error.message)
+        }
+        var settings = ConnectionSettings(file.configuration, redactor)
+        try settings.limits.expectUsableTimeouts(in: path)
+        let holdsSecret = file.configuration.password != nil || file.configuration.token != nil
+        if holdsSecret { settings.accessWarning = SecretFile.warning(about: path) }
+        return (settings, file.warnings + [settings.accessWarning].compactMap(\.self))
     }
 
     private init(_ configuration: EtcdConfiguration, _ redactor: Redactor) {

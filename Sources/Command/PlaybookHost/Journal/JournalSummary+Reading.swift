@@ -1,3 +1,4 @@
+import EtcdClient
 import PlaybookEngine
 package import PlaybookRecord
 
@@ -6,9 +7,11 @@ extension JournalSummary {
     ///
     /// - Parameters:
     ///   - needsChange: whether only a run that has changed the cluster is chosen.
+    ///   - key: a key that the run must have changed, or may have; nil for any run.
     ///   - isChosen: gets what the first and the last line of the journal show, which excludes the counts.
     package init?(
-        _ run: String, in folder: StateFolder, needsChange: Bool, where isChosen: (JournalSummary) -> Bool
+        _ run: String, in folder: StateFolder, needsChange: Bool, key: [UInt8]? = nil,
+        where isChosen: (JournalSummary) -> Bool
     ) throws(SessionFailure) {
         let path = folder.path(of: run)
         guard let ends = ParsedJournal(try folder.read(run, onlyEnds: true).records),
@@ -17,6 +20,7 @@ extension JournalSummary {
         // Without an end, the only change can be in a step that has no line yet.
         if needsChange, ends.end != nil, !ReadJournal.mayHaveChange(path) { return nil }
         guard let whole = ParsedJournal(try folder.read(run).records) else { return nil }
+        if let key, !whole.steps.contains(where: { $0.effects.contains { $0.mayHaveChanged(key) } }) { return nil }
         self.init(run, whole, at: path)
         if needsChange, changes == 0 { return nil }
     }
@@ -37,5 +41,25 @@ extension JournalSummary {
         user = person.user.isEmpty ? nil : person.user
         actor = person.actor
         commit = person.commit
+        var users: [String] = []
+        for case let user? in [person.etcdUser] + history.resumptions.map(\.person.etcdUser) where !users.contains(user)
+        {
+            users.append(user)
+        }
+        etcdUsers = users.isEmpty ? nil : users
+    }
+}
+
+extension EffectRecord {
+    /// Whether it has written or deleted the key or a range around it, at least in part, or whether that is unknown.
+    fileprivate func mayHaveChanged(_ key: [UInt8]) -> Bool {
+        let isApplied = outcome == .done || outcome == .unknown
+        return switch change {
+        case .key(let own): isApplied && own.bytes == key
+        case .keys(let start, let end): isApplied && KeyRange(key: start.bytes, rangeEnd: end.bytes).contains(key)
+        case .keysWritten(let start, let end):
+            (isApplied || outcome == .failed) && KeyRange(key: start.bytes, rangeEnd: end.bytes).contains(key)
+        default: false
+        }
     }
 }

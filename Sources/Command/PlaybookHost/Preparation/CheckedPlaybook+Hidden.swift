@@ -11,7 +11,7 @@ extension CheckedPlaybook {
     /// - Parameter writes: what the plan writes. An input can make a Kubernetes Secret of any key.
     func hasHiddenText(writing writes: [Change]) -> Bool {
         guard let playbook else { return true }
-        let texts = sources.flatMap(\.scalars).map(\.text)
+        let texts = ([source] + included).flatMap(\.scalars).map(\.text)
         let keys = writes + texts.map { Change.key(KeyText(Array($0.utf8))) }
         // Any value of the playbook may end up in such a key.
         let shown: ShownValues =
@@ -52,6 +52,9 @@ private struct WrittenTexts {
     /// A template or a comparison is also judged as a whole, together with its key.
     private func texts(ofValue value: Node, key: Node?) -> [ShownValues.Text] {
         let written = texts(of: value)
+        if let template = TemplateFile(value)?.text.scalar?.text {
+            return written.isEmpty ? [] : written + [.partOfValue("\(key?.scalar?.text ?? "") \(template)")]
+        }
         if value.scalar != nil, uses[value.range]?.contains(where: { $0.form == .inText }) != true { return written }
         var parts: [Node?] = [key, value]
         for entry in value.entries ?? [] { parts.append(entry.value) }
@@ -62,6 +65,10 @@ private struct WrittenTexts {
     /// The parts of an argument that are written in the playbook, as opposed to a file, a secret, a given input or
     /// the cluster.
     private func texts(of node: Node) -> [ShownValues.Text] {
+        if let range = TemplateFile(node)?.text.range {
+            // A saved plan does not carry the template itself.
+            return uses[range]?.filter { !$0.origin.isWritten(at: range) }.compactMap(\.writtenText) ?? []
+        }
         guard let text = node.scalar?.text else {
             let parts = node.items ?? node.entries?.filter { $0.key != "file" && $0.key != "env" }.map(\.value) ?? []
             let isEncoded = node["base64"] != nil || node["hex"] != nil
@@ -69,6 +76,16 @@ private struct WrittenTexts {
         }
         guard text.contains("${{") else { return text.isEmpty ? [] : [.new(Array(text.utf8))] }
         return uses[node.range]?.compactMap(\.writtenText) ?? []
+    }
+}
+
+extension ValueOrigin {
+    /// Whether it is the text around the expressions of this value, or a constant in one of them.
+    fileprivate func isWritten(at range: SourceRange) -> Bool {
+        switch root {
+        case .template(_, range), .constant(_, range): true
+        default: false
+        }
     }
 }
 

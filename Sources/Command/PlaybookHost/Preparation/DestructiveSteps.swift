@@ -92,6 +92,8 @@ struct DestructiveSteps {
 extension Node {
     /// The content on one line, without what only its layout decides.
     fileprivate func line(hiding hidden: String? = nil) -> String {
+        // The text of a template is data, like that of a file.
+        if let template = TemplateFile(self) { return "{template: \(template.path)}" }
         switch content {
         case .scalar(let scalar): return scalar.text
         case .sequence(let items): return "[\(items.map { $0.line(hiding: hidden) }.joined(separator: ", "))]"

@@ -13,6 +13,8 @@ package struct PlaybookCopy: Sendable, Codable {
     private let playbook: Data
     /// In the order in which they were read.
     private let included: [Included]
+    /// Only in version 3. A saved plan has only their digests.
+    private var templates: [Included]?
     /// The URLs of webhooks that the journal omits; nil if there are none.
     var webhooks: [String]?
     /// Only in version 2, for a copy without comments: see ``SavedPlan/File``.
@@ -24,20 +26,38 @@ package struct PlaybookCopy: Sendable, Codable {
         var text: String
     }
 
-    init(_ bytes: [UInt8], included: [SourceText] = []) {
+    init(_ bytes: [UInt8], included: [SourceText] = [], templates: [SourceText] = []) {
         playbook = Data(bytes)
         self.included = included.map { Included(name: $0.name, text: $0.text) }
+        add(templates)
+    }
+
+    private mutating func add(_ templates: [SourceText]) {
+        guard !templates.isEmpty else { return }
+        playbookCopy = 3
+        self.templates = templates.map { Included(name: $0.name, text: $0.text) }
     }
 
     /// The copy that a saved plan carries; nil if it has none.
-    init?(_ files: [SavedPlan.File]) {
+    ///
+    /// - Parameter templates: the texts that the plan has the digests of.
+    init?(inPlan files: [SavedPlan.File], templates: [SourceText]) {
         guard let own = files.first.flatMap({ Data(base64Encoded: $0.base64) }) else { return nil }
         playbook = own
         included = files.dropFirst().map { file in
             Included(name: file.name, text: String(decoding: Data(base64Encoded: file.base64) ?? Data(), as: UTF8.self))
         }
         if let known = files[0].seal { (playbookCopy, seal, originals) = (2, known, files.map { $0.original ?? "" }) }
+        add(templates)
     }
+
+    /// What a saved plan has of the templates.
+    package var templateDigests: [SavedPlan.Template] {
+        (templates ?? []).map { SavedPlan.Template(name: $0.name, digest: PlaybookFiles.digest(Array($0.text.utf8))) }
+    }
+
+    /// The included files, and then the templates.
+    private var otherFiles: [Included] { included + (templates ?? []) }
 
     /// The files for a saved plan, without their comments; none if the playbook must not be stored.
     package func files(of identity: PlaybookIdentity) -> [SavedPlan.File] {
@@ -52,7 +72,7 @@ package struct PlaybookCopy: Sendable, Codable {
             files[files.count - 1].original = digest
             sealed += text.utf8
         }
-        files[0].seal = PlaybookFiles.digest(sealed)
+        files[0].seal = PlaybookFiles.digest(sealed + (templates ?? []).flatMap(\.text.utf8))
         return files
     }
 
@@ -66,12 +86,12 @@ package struct PlaybookCopy: Sendable, Codable {
     /// Whether this is that playbook, and undamaged.
     func isOf(_ identity: PlaybookIdentity) -> Bool {
         let start = seal == nil ? [] : Array(identity.digest.utf8)
-        return PlaybookFiles.digest(start + bytes + included.flatMap(\.text.utf8)) == seal ?? identity.digest
+        return PlaybookFiles.digest(start + bytes + otherFiles.flatMap(\.text.utf8)) == seal ?? identity.digest
     }
 
     /// Reads included files from the copy.
     var includeReader: IncludedFile.Reader {
-        { [included] path, from in
+        { [included = otherFiles] path, from in
             let name = IncludedFiles.name(of: path, from: from)
             guard let file = included.first(where: { $0.name == name }) else {
                 return .failure(UnreadableContent("the file is missing from the run's stored copy of the playbook"))
@@ -82,17 +102,17 @@ package struct PlaybookCopy: Sendable, Codable {
 
     /// Whether it includes others. A later release may change a built-in playbook, and another working directory may
     /// not allow a file.
-    var hasIncludes: Bool { !included.isEmpty }
+    var hasIncludes: Bool { !otherFiles.isEmpty }
 
     /// The files that are missing or have another content now.
     ///
     /// - Parameter path: the playbook's own.
     func changedFiles(_ path: String) -> [String] {
-        zip([path] + included.map(\.name), digests).filter { name, digest in
+        zip([path] + otherFiles.map(\.name), digests + templateDigests.map(\.digest)).filter { name, digest in
             guard name == path || !BuiltInPlaybook.isNamed(by: name) else { return false }
             guard let now = try? YAMLFile.read(name) else { return true }
             return PlaybookFiles.digest(
-                name == path ? now : Array(YAMLDocument.parse(now, name: name).source.text.utf8)) != digest
+                name == path ? now : Array(YAMLDocument.decode(now, name: name).source.text.utf8)) != digest
         }.map(\.0)
     }
 

@@ -58,6 +58,7 @@ final class PlaybookPreparation {
             }
             notice = try RunNotice(playbook, inputs.scope, checked.source, secrets)
             try expectNoErrors(in: expansion)
+            try expectContext(of: playbook, expansion)
             let hindrances = try hindrances(of: playbook)
             let connection = try await connection(for: playbook, inputs.scope)
             try request.steps.checkNames(in: playbook)
@@ -70,7 +71,9 @@ final class PlaybookPreparation {
             setting.reporting.composedSecrets = expansion.secrets
             setting.reporting.accepted = try acceptedCodes(of: playbook, inputs.scope)
             complete(&setting, connection)
-            return result(setting, inputs, connection, claims: [id, stamp].compactMap(\.self))
+            var prepared = result(setting, inputs, connection, claims: [id, stamp].compactMap(\.self))
+            prepared.findings += expansion.warnings(in: checked)
+            return prepared
         } catch {
             var failure = error
             failure.playbook = identity
@@ -97,7 +100,9 @@ final class PlaybookPreparation {
         }
     }
 
-    private var bytesWithIncludes: [UInt8] { bytes + checked.included.flatMap { Array($0.text.utf8) } }
+    private var bytesWithIncludes: [UInt8] {
+        bytes + (checked.included + checked.templates).flatMap { Array($0.text.utf8) }
+    }
 
     private func identity(_ bytes: [UInt8], name: String) -> PlaybookIdentity {
         // A copy was checked against that digest, and may lack the comments.
@@ -178,7 +183,21 @@ final class PlaybookPreparation {
         var context = playbook.cluster == nil && !chosen.flags.hasPlace ? chosen.context?.name : nil
         if let recorded = request.recorded { context = chosen.context?.name ?? recorded.state.context }
         guard context == nil, let saved = request.saved?.plan.cluster?.context else { return context }
-        return playbook.allUses.contains { $0.isOfRun(["context"]) } ? saved : nil
+        let isBound = playbook.contexts != nil || playbook.allSteps.contains { $0.group?.call?.contexts != nil }
+        return isBound || playbook.allUses.contains { $0.isOfRun(["context"]) } ? saved : nil
+    }
+
+    /// Refuses a playbook, or one that it calls, if its `contexts:` does not have the context of the cluster.
+    private func expectContext(of playbook: Playbook, _ expansion: Expansion) throws(SessionFailure) {
+        guard !request.isOnlyRehearsed, !request.isOffline || request.recorded != nil else { return }
+        // A resumed run is held to the cluster on which it began, whatever its endpoints are.
+        let context =
+            request.recorded?.state.context ?? context(of: playbook) ?? request.history?.header.cluster?.context
+        let calls = expansion.boundCalls.sorted { $0.key < $1.key }.map { ($0.value.name, $0.value.contexts) }
+        for case (let name, let patterns?) in [(playbook.name, playbook.contexts)] + calls {
+            if let context, patterns.contains(where: { ContextChoice.isName(context, matching: $0) }) { continue }
+            throw .otherContext(context, than: patterns, of: name, isRecorded: request.recorded?.state.context != nil)
+        }
     }
 
     /// Nil if no cluster is needed.
@@ -305,7 +324,9 @@ final class PlaybookPreparation {
         let mayBeStored = !hasSecret
         guard request.source.path != "-", mayBeStored || !webhooks.isEmpty else { return nil }
         var copy =
-            mayBeStored ? request.source.original ?? PlaybookCopy(bytes, included: checked.included) : PlaybookCopy([])
+            mayBeStored
+            ? request.source.original ?? PlaybookCopy(bytes, included: checked.included, templates: checked.templates)
+            : PlaybookCopy([])
         copy.webhooks = webhooks.isEmpty ? nil : webhooks
         return copy
     }
@@ -313,7 +334,23 @@ final class PlaybookPreparation {
     /// Whether a secret is written in the playbook, even if only in a comment.
     private var hasSecret: Bool {
         checked.findings.contains { $0.code == .literalSecretAllowed }
-            || checked.sources.contains { redactor.redact($0.text) != $0.text }
+            || ([checked.source] + checked.included + checked.templates).contains {
+                redactor.redact($0.text) != $0.text
+            }
+    }
+}
+
+extension SessionFailure {
+    fileprivate static func otherContext(
+        _ context: String?, than patterns: [String], of playbook: String, isRecorded: Bool
+    ) -> SessionFailure {
+        let wanted = "the context\(patterns.count == 1 ? "" : "s") \(HumanValue.list(patterns))"
+        let found = context.map { "not for \($0)" } ?? "and no context selects this cluster"
+        return SessionFailure(
+            .refused, "the playbook \(playbook) is only for \(wanted), \(found)",
+            help: isRecorded
+                ? "plan against a state that was recorded from such a context"
+                : "select the cluster with --context NAME, without flags that set other endpoints")
     }
 }
 

@@ -20,6 +20,8 @@ package struct PlaybookRequest: Sendable {
     package var hindrances: [Hindrance] = []
     /// Whether the plan is only shown or saved, and not run.
     package var isOnlyPlanned = false
+    /// Whether the playbook will run on a copy, so that the cluster at most sends a snapshot.
+    package var isOnlyRehearsed = false
     /// Whether neither a cluster nor secrets may be used.
     package var isOffline = false
     /// What an offline plan reads instead of the cluster; nil for nothing.
@@ -102,7 +104,9 @@ package struct PlaybookRequest: Sendable {
         if inputs.webhooks.isEmpty, history?.header.origin.inputs.lacksWebhooks == true {
             warnings.append(lostWebhooks)
         }
-        source.chooseOriginal(of: earlierPlaybook, inPlan: saved.flatMap { PlaybookCopy($0.files) })
+        source.chooseOriginal(
+            of: earlierPlaybook,
+            inPlan: saved.flatMap { PlaybookCopy(inPlan: $0.files, templates: $0.unchangedTemplates) })
     }
 }
 

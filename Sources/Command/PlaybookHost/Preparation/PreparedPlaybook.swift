@@ -57,10 +57,12 @@ package struct PreparedPlaybook: Sendable {
         return try await PlaybookPreparation(request, bytes, catalog, environment, redactor).prepare(log, warn)
     }
 
-    /// The copy that a saved plan may carry; nil if the playbook has text that the plan hides.
+    /// The copy that a saved plan may carry. If the playbook has text that the plan hides, it has only the templates.
     package func copy(for plan: Plan) -> PlaybookCopy? {
         let writes = plan.steps.flatMap(\.record.effects).filter { $0.after != nil }.map(\.change)
-        return checked?.hasHiddenText(writing: writes) == false ? copy : nil
+        guard let checked else { return nil }
+        if let copy, copy.isOf(setting.identity), !checked.hasHiddenText(writing: writes) { return copy }
+        return PlaybookCopy([], templates: checked.templates)
     }
 
     /// Closes the client.

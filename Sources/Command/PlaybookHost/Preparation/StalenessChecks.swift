@@ -1,6 +1,7 @@
 import PlaybookEngine
 package import PlaybookRecord
 import SystemTools
+import YAMLSyntax
 
 extension ParsedJournal {
     /// Refuses to resume a run with a changed playbook.
@@ -28,10 +29,17 @@ extension SavedPlan {
             throw .stale("it was made at \(plan.run.started) and expired at \(expires)", self)
         }
         guard playbook.digest == plan.playbook.digest else {
+            if let template = templates.first(where: { $0.unchangedText == nil }) {
+                let event = isRegularFile(template.name) ? "has changed since it was made" : "is missing"
+                throw .stale("the template \(template.name) \(event)", self)
+            }
             throw .stale(
                 "the playbook \(playbook.path) has changed since it was made, or a file that it includes", self)
         }
     }
+
+    /// The texts of those of its templates that are as they were.
+    var unchangedTemplates: [SourceText] { templates.compactMap(\.unchangedText) }
 
     /// Rejects a saved plan that was made for other pods.
     func expectStatefulSet(_ pods: String) throws(SessionFailure) {
@@ -49,5 +57,14 @@ extension SessionFailure {
         stale.failure.remedy = saved.replanning
         stale.failure.remedy?.meaning = "Nothing was changed."
         return stale
+    }
+}
+
+extension SavedPlan.Template {
+    /// The text of its file; nil if that is missing, or has another digest now.
+    fileprivate var unchangedText: SourceText? {
+        guard let bytes = try? YAMLFile.read(name) else { return nil }
+        let source = YAMLDocument.decode(bytes, name: name).source
+        return PlaybookFiles.digest(Array(source.text.utf8)) == digest ? source : nil
     }
 }

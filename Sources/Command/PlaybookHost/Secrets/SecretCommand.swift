@@ -1,5 +1,6 @@
 import ClusterReading
 import PlaybookEngine
+import PlaybookRecord
 import Synchronization
 import SystemTools
 
@@ -13,8 +14,14 @@ enum SecretCommand {
         /// Completes "the command …"; nil if it succeeded.
         var failure: String?
 
-        /// The secret, without one line break at its end.
-        var secret: [UInt8] { output.last == UInt8(ascii: "\n") ? output.dropLast() : output }
+        /// The secret without its final line ends. One that is binary or has several lines loses only one line feed.
+        var secret: [UInt8] {
+            guard Secret(output).isOneLine else {
+                return output.last == UInt8(ascii: "\n") ? output.dropLast() : output
+            }
+            let scalars = Array(String(decoding: output, as: UTF8.self).unicodeScalars)
+            return Array(String(String.UnicodeScalarView(SecretText.withoutFinalLineEnds(scalars))).utf8)
+        }
     }
 
     static func run(

@@ -96,12 +96,19 @@ enum SecretText {
         }
         var scalars = Array(text.unicodeScalars)
         if scalars.first == "\u{FEFF}" { scalars.removeFirst() }
+        scalars = withoutFinalLineEnds(scalars)
+        if let invisible = firstInvisible(in: scalars) { throw invisible }
+        return Array(String(String.UnicodeScalarView(scalars)).utf8)
+    }
+
+    /// A text without its last line break and the empty lines at its end.
+    static func withoutFinalLineEnds(_ text: [Unicode.Scalar]) -> [Unicode.Scalar] {
+        var scalars = text
         while let end = scalars.lastIndex(of: "\n"), scalars[end...].allSatisfy(isBlank) {
             scalars.removeSubrange(end...)
         }
         while scalars.last == "\r" { scalars.removeLast() }
-        if let invisible = firstInvisible(in: scalars) { throw invisible }
-        return Array(String(String.UnicodeScalarView(scalars)).utf8)
+        return scalars
     }
 
     private static func withoutLineEnd(_ bytes: [UInt8]) -> [UInt8] {

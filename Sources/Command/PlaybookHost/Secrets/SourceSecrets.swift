@@ -69,7 +69,8 @@ package struct SourceSecrets {
         var value = OpenValue()
         for number in 1...max(source.lineCount, 1) {
             var line = Array((source.line(number) ?? "").unicodeScalars)
-            for range in value.secrets(in: line) + Self.unusableURLs(in: line) {
+            let found = value.secrets(in: line).flatMap { Self.parts(of: $0, besideReferencesIn: line) }
+            for range in found + Self.unusableURLs(in: line) {
                 let secret = String(String.UnicodeScalarView(line[range]))
                 pieces[Place(path: source.name, line: number), default: []].formUnion(Self.pieces(of: secret))
                 for index in range where line[index] != " " { line[index] = "*" }
@@ -77,6 +78,20 @@ package struct SourceSecrets {
             lines.append(String(String.UnicodeScalarView(line)))
         }
         return SourceText(name: source.name, text: lines.joined(separator: "\n"))
+    }
+
+    /// A place without the expressions in it that only name a secret, as `${{ json(secrets.database) }}` does. A
+    /// finding about such an expression must be able to show it.
+    private static func parts(of place: Range<Int>, besideReferencesIn line: [Unicode.Scalar]) -> [Range<Int>] {
+        let text = String(String.UnicodeScalarView(line[place]))
+        var parts: [Range<Int>] = []
+        var start = place.lowerBound
+        for match in text.matches(of: /\$\{\{[a-z (]*secrets\.[\w-]+[ )]*\}\}/) {
+            let first = place.lowerBound + text[..<match.range.lowerBound].unicodeScalars.count
+            parts.append(start..<first)
+            start = first + match.output.unicodeScalars.count
+        }
+        return parts + [start..<place.upperBound]
     }
 
     /// The places of the URLs of webhooks that are rejected. The finding would show their line, with the token.

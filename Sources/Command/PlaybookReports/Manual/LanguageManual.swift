@@ -68,7 +68,12 @@ package enum LanguageManual {
           database: {env: DATABASE_PASSWORD}
         steps:
           - action: put
-            with: {key: /shop/database, value: '{"password": ${{ json(secrets.database) }}}'}
+            with: {key: /shop/database, value: '{"password": "${{ secrets.database }}"}'}
+        """,
+        "contexts": """
+        contexts: [staging, prod-*]
+        steps:
+          - action: check-health
         """,
         "for-each": """
         steps:

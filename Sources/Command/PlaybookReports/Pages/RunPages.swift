@@ -11,7 +11,7 @@ extension Page {
             return
         }
         var table = TextTable(titles: [
-            "id", "started (UTC)", "playbook", "result", "changed", "by", "time", "cluster", "commit",
+            "id", "started (UTC)", "playbook", "result", "changed", "by", "etcd user", "time", "cluster", "commit",
         ])
         // The id begins with the time of the start.
         table.optional = ["started (UTC)", "time"]
@@ -24,11 +24,13 @@ extension Page {
             let commit = run.commit.map { String($0.prefix(7)) } ?? "-"
             table.rows.append([
                 .init(run.run), .init(run.started.minute), .init(name), Self.state(run), .init(changes),
-                .init(run.actor ?? run.user ?? "-"), .init(time.map(HumanValue.duration) ?? "-"),
+                .init(run.actor ?? run.user ?? "-"), .init(run.etcdUsers?.joined(separator: ", ") ?? "-"),
+                .init(time.map(HumanValue.duration) ?? "-"),
                 .init(run.clusterName), .init(commit),
             ])
         }
         if runs.allSatisfy({ $0.commit == nil }) { table.remove("commit") }
+        if runs.allSatisfy({ $0.etcdUsers == nil }) { table.remove("etcd user") }
         if let grid = HistoryGrid(runs) { add(.picture(grid.markup)) }
         add(.table(table))
         if runs.contains(where: { $0.error != nil || !$0.alerts.isEmpty }) { gap() }

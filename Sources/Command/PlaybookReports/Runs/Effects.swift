@@ -122,11 +122,15 @@ extension EffectRecord {
 
 /// The number of effects of each kind.
 enum EffectCount {
-    /// "3 members unavailable in turn, 1 change"; nil for none.
+    /// "3 members unavailable in turn, 2 changes, 1 of them irreversible"; nil for none.
     static func words(_ effects: [EffectRecord]) -> String? {
+        let writes = effects.count { $0.shownKind == .write }
         let counted = [EffectKind.blocking, .write, .destructive, .file].compactMap { kind -> String? in
             let count = effects.count { $0.shownKind == kind }
-            return count == 0 ? nil : words(count, kind)
+            guard count > 0 else { return nil }
+            // As in the result of the plan, the irreversible changes are among the changes.
+            if kind == .write { return words(count + effects.count(where: \.isIrreversible), kind) }
+            return kind == .destructive && writes > 0 ? "\(count) of them irreversible" : words(count, kind)
         }
         return counted.isEmpty ? nil : counted.joined(separator: ", ")
     }

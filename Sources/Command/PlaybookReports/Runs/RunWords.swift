@@ -50,7 +50,7 @@ extension RunIdentity {
         guard let user = user ?? actor else { return nil }
         let account = user + (host.map { " on \($0)" } ?? "")
         let who = actor.map { "\($0) in CI, as \(account)" } ?? account
-        return who + (commit.map { ", at commit \($0)" } ?? "")
+        return who + (etcdUser.map { ", as etcd user \($0)" } ?? "") + (commit.map { ", at commit \($0)" } ?? "")
     }
 }
 

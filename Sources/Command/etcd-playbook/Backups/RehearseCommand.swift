@@ -36,7 +36,8 @@ struct RehearseCommand: ClusterCommand {
             """
     )
 
-    @ArgumentParser.Argument(help: "The playbook.", completion: .playbook, transform: pathOption)
+    @ArgumentParser.Argument(
+        help: "The playbook, or the name of a built-in playbook.", completion: .playbook, transform: pathOption)
     var file: String
 
     @Option(
@@ -86,6 +87,8 @@ struct RehearseCommand: ClusterCommand {
     func run(_ typed: TypedLine) async throws {
         let output = CommandOutput(typed)
         var request = playbook.request(file, typed)
+        request.source.findBuiltIn(output)
+        request.isOnlyRehearsed = true
         request.connection.clusterFile = typed.connection.flags.clusterFile
         var source: CopySource
         let (folder, claim): (TemporaryFolder, FolderClaim)

@@ -17,6 +17,7 @@ struct HistoryCommand: Subcommand {
               etcd-playbook history
               etcd-playbook history last
               etcd-playbook history --since 7d --changed
+              etcd-playbook history --key /shop/database
               etcd-playbook history --since 12h --failed --context 'prod-*'
               etcd-playbook history 20261121T030405Z-8f3a --report html=run.html
               etcd-playbook history --limit 5 --format json
@@ -56,6 +57,9 @@ struct HistoryCommand: Subcommand {
     @Flag(help: "Only runs that changed the cluster.")
     var changed = false
 
+    @Option(help: "Only runs that changed this key, or a range that contains it. Other hosts' runs are not known here.")
+    var key: String?
+
     @Option(help: ArgumentHelp("Only runs on these contexts; patterns such as 'prod-*' work, too.", valueName: "names"))
     var context: String?
 
@@ -82,13 +86,14 @@ struct HistoryCommand: Subcommand {
     func validate() throws {
         if shown.id == nil, !shown.reports.isEmpty { throw ValidationError("--report needs the ID of a run, or last") }
         if shown.id != nil, prune { throw ValidationError("--prune applies to all runs; remove the run ID") }
-        if shown.id != nil || prune, since != nil || until != nil || failed || changed || context != nil {
+        if shown.id != nil || prune, since != nil || until != nil || failed || changed || key != nil || context != nil {
             throw ValidationError(
                 """
-                --since, --until, --failed, --changed and --context only filter the list of runs; do not combine them \
-                with a run ID or --prune
+                --since, --until, --failed, --changed, --key and --context only filter the list of runs; do not \
+                combine them with a run ID or --prune
                 """)
         }
+        if key?.isEmpty == true { throw ValidationError("--key must not be empty") }
         if last ?? 1 < 1 { throw ValidationError("--limit (or --last) must be 1 or greater") }
         let given = [keep, olderThan].compactMap { $0 }
         if given.contains(where: { $0 < 0 }) {
@@ -127,7 +132,8 @@ struct HistoryCommand: Subcommand {
             var hasOthers = false
             for run in try folder.list() where runs.count < last ?? (since == nil ? 20 : .max) {
                 do throws(SessionFailure) {
-                    let summary = try JournalSummary(run, in: folder, needsChange: changed, where: isChosen)
+                    let summary = try JournalSummary(
+                        run, in: folder, needsChange: changed, key: key.map { Array($0.utf8) }, where: isChosen)
                     if let summary { runs.append(summary) } else { hasOthers = true }
                 } catch {
                     output.console.say("warning: \(error.failure.message)")

@@ -148,7 +148,7 @@ private struct Validation {
         for path in all {
             do throws(SessionFailure) {
                 let checked = try await checked(path)
-                included.formUnion(checked.included.map { absolutePath($0.name) })
+                included.formUnion(checked.otherSources.map { absolutePath($0.name) })
                 results.append((path, .success(checked)))
             } catch { results.append((path, .failure(error))) }
         }

@@ -22,10 +22,12 @@ package final class ArgumentReader {
     var repeatedEntries = 0
     /// What expressions may still produce; nil while a value without such limits is read.
     var sizeBudget: SizeBudget?
+    let computedSize: ComputedSize
 
     package init(scope: Scope, pass: Pass) {
         self.scope = scope
         self.pass = pass
+        computedSize = scope.computedSize ?? ComputedSize()
     }
 
     package func report(_ finding: Diagnostic) {

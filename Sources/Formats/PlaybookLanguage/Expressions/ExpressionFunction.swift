@@ -175,13 +175,24 @@ extension ExpressionEvaluator {
         return switch function.value {
         case .values(let value):
             all(call.arguments) { values in
-                guard limitsText, function.name == ExpressionFunction.json, !SizeBudget.fitsInOneText(values[0]) else {
-                    return outcome(value(values), of: expression)
-                }
-                return .failed(.textTooLong(at: scalar.range(of: expression.place)))
+                guard function.name == ExpressionFunction.json else { return outcome(value(values), of: expression) }
+                return json(of: values[0], expression) { outcome(value(values), of: expression) }
             }
         case .arguments(let value): value(call.arguments, self)
         }
+    }
+
+    /// Each `json` can double the size of a text, so its argument is measured before it is written.
+    private func json(of argument: Value, _ expression: Expression, _ write: () -> Evaluation) -> Evaluation {
+        if limitsText, !SizeBudget.fitsInOneText(argument) {
+            return .failed(.textTooLong(at: scalar.range(of: expression.place)))
+        }
+        if argument.textSize <= ComputedSize.ofValue, case let result = write(),
+            result.value?.textSize ?? 0 <= ComputedSize.ofValue
+        {
+            return result
+        }
+        return .failed(.computedValueTooLarge(at: scalar.range(of: expression.place)))
     }
 }
 

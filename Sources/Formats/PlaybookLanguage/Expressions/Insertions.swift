@@ -8,9 +8,9 @@ package struct Insertion: Sendable {
 }
 
 extension Node {
-    /// The expressions in the text of a scalar, evaluated in this scope; empty for other nodes.
+    /// The expressions in the text of a scalar or a template, evaluated in this scope; empty for other nodes.
     package func insertions(in scope: Scope) -> [Insertion] {
-        guard let scalar, Template.isTemplate(scalar) else { return [] }
+        guard let scalar = scalar ?? TemplateFile(self)?.text.scalar, Template.isTemplate(scalar) else { return [] }
         let evaluator = ExpressionEvaluator(scope: scope, scalar: scalar)
         return Template.parse(scalar).template.parts.compactMap { part in
             guard case .expression(let expression) = part else { return nil }

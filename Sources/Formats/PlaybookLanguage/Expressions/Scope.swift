@@ -31,6 +31,8 @@ package struct Scope: Sendable {
     /// The inputs and the fields of the item that a `when` has tested with `exists`.
     var existing: Set<[String]> = []
     var origins = NameOrigins()
+    /// Set while the items of a batch are bound, because they are one step and share its limit.
+    var computedSize: ComputedSize?
 
     private enum Known: Sendable {
         case value(Value)

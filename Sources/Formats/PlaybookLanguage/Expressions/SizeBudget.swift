@@ -55,8 +55,14 @@ extension ArgumentReader {
         return read()
     }
 
-    /// Counts the value of an expression against the budget, if there is one; nil after a finding.
+    /// Counts the value of an expression against the limit of its step, and against the budget if there is one; nil
+    /// after a finding.
     func withinBudget(_ value: Value, at range: SourceRange) -> Value? {
+        computedSize.add(value)
+        guard !computedSize.isExceeded else {
+            report(.computedArgumentsTooLarge(at: range))
+            return nil
+        }
         guard var budget = sizeBudget else { return value }
         budget.spend(on: value)
         sizeBudget = budget

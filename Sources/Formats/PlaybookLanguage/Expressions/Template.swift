@@ -43,7 +43,7 @@ struct Template {
         var parser = TemplateParser(text: Array(scalar.text.unicodeScalars))
         parser.parse()
         let template = Template(parts: parser.parts)
-        if parser.problems.isEmpty, key.count < 1024 {
+        if parser.problems.isEmpty, key.count < 32 << 10 {
             recent.withLock { recent in
                 if recent.count > 256 { recent = [:] }
                 recent[key] = template
@@ -133,18 +133,17 @@ extension ArgumentReader {
     /// Types are checked both times, because the bound values may come from another playbook than the checked one. A
     /// constant has its value both times.
     ///
-    /// - Parameter isMessage: whether the text may be JSON. Values are then escaped inside its strings.
     func evaluate(
-        _ scalar: Scalar, at range: SourceRange, as wanted: ValueType, isMessage: Bool = false
+        _ scalar: Scalar, at range: SourceRange, as wanted: ValueType, escaping: JSONEscaping = .never
     ) -> Value? {
-        guard sizeBudget?.isExceeded != true else {
+        guard sizeBudget?.isExceeded != true, !computedSize.isExceeded else {
             passOver()
             return nil
         }
         let (template, problems) = Template.parse(scalar)
         guard problems.isEmpty else { return reportAll(problems, in: scalar) }
         guard let whole = template.whole else {
-            let text = text(of: template, scalar, at: range, as: wanted, isMessage: isMessage)
+            let text = text(of: template, scalar, at: range, as: wanted, escaping: escaping)
             return text.flatMap { withinBudget($0, at: range) }
         }
         guard let type = checkedType(of: whole, in: scalar) else { return nil }
@@ -162,7 +161,7 @@ extension ArgumentReader {
 
     /// Mixed text is always a string.
     private func text(
-        of template: Template, _ scalar: Scalar, at range: SourceRange, as wanted: ValueType, isMessage: Bool
+        of template: Template, _ scalar: Scalar, at range: SourceRange, as wanted: ValueType, escaping: JSONEscaping
     ) -> Value? {
         guard ValueType.string.fits(wanted) else {
             report(
@@ -175,12 +174,12 @@ extension ArgumentReader {
         let before = findings.count
         var known: [String] = []
         var length = 0
-        var place = JSONPlace()
+        var place = JSONPlace(in: template, escaping)
         // Each finding needs a search in the source, so stop after a number of repetitions.
         for part in template.parts where findings.count - before < Diagnostic.shownAtMost {
             switch part {
             case .text(let text):
-                if isMessage { place.pass(text) }
+                place.pass(text)
                 known.append(text)
             case .expression(let expression):
                 guard let text = text(of: expression, in: scalar, as: wanted) else { continue }
@@ -189,6 +188,10 @@ extension ArgumentReader {
             }
             if sizeBudget != nil, length > SizeBudget.longestText {
                 report(.textTooLong(at: range))
+                return nil
+            }
+            guard length <= ComputedSize.ofValue else {
+                report(.computedValueTooLarge(at: range))
                 return nil
             }
         }

@@ -67,6 +67,8 @@ package struct InputResolver: Sendable {
     private func read(_ file: YAMLDocument, into resolution: inout Resolution) {
         // A file with only comments contains no inputs.
         var findings = file.problems.filter { $0.kind != .empty }.map { Diagnostic($0) }
+        // A file that cannot be read may well have the required inputs.
+        if file.root == nil, !findings.isEmpty { resolution.refused.formUnion(declarations.map(\.name)) }
         let reader = ArgumentReader(scope: Scope(), pass: .check)
         if let entries = file.root?.entries {
             for entry in entries { read(entry, by: reader, into: &resolution) }

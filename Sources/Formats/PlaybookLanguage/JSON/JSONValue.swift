@@ -81,26 +81,26 @@ package enum JSONValue: Sendable {
             bytes += text
             return true
         }
-        if !isWritten { bytes += escaped(string).utf8 }
+        if !isWritten { writeEscaped(string, to: &bytes) }
         bytes.append(UInt8(ascii: "\""))
     }
 
-    private static func escaped(_ string: String) -> String {
-        var text = ""
+    private static func writeEscaped(_ string: String, to bytes: inout [UInt8]) {
         for scalar in string.unicodeScalars {
-            switch scalar {
-            case "\"": text += "\\\""
-            case "\\": text += "\\\\"
-            case "\n": text += "\\n"
-            case "\r": text += "\\r"
-            case "\t": text += "\\t"
-            case _ where scalar.value < 0x20 || (0x7F..<0xA0).contains(scalar.value) || isLineSeparator(scalar):
-                let digits = String(scalar.value, radix: 16)
-                text += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-            default: text.unicodeScalars.append(scalar)
+            switch scalar.value {
+            case 0x22, 0x5C:
+                bytes.append(0x5C)
+                bytes.append(UInt8(truncatingIfNeeded: scalar.value))
+            case 0x0A: bytes += #"\n"#.utf8
+            case 0x0D: bytes += #"\r"#.utf8
+            case 0x09: bytes += #"\t"#.utf8
+            case let code where code >= 0x20 && code < 0x7F: bytes.append(UInt8(truncatingIfNeeded: code))
+            case let code where code < 0xA0 || isLineSeparator(scalar):
+                let digits = String(code, radix: 16)
+                bytes += ("\\u" + String(repeating: "0", count: 4 - digits.count) + digits).utf8
+            default: bytes += String(scalar).utf8
             }
         }
-        return text
     }
 
     private static func isLineSeparator(_ scalar: Unicode.Scalar) -> Bool { (0x2028...0x2029).contains(scalar.value) }

@@ -81,12 +81,7 @@ package enum KeyFile {
 
     /// The tree of a file in YAML or JSON.
     static func root(of bytes: [UInt8], name: String) throws(UnreadableKeys) -> Node {
-        var document = YAMLDocument.parse(bytes, name: name, options: options)
-        if let problem = document.problems.first, problem.kind != .encoding,
-            let joined = SurrogatePairs.joined(in: Array(document.source.text.utf8))
-        {
-            document = YAMLDocument.parse(joined, name: name, options: options)
-        }
+        let document = YAMLDocument.parse(bytes, name: name, options: options)
         if let problem = document.problems.first {
             let help = problem.help.map { "; \($0)" } ?? ""
             throw UnreadableKeys("\(problem.range.start): \(problem.message)\(help)")
@@ -235,44 +230,4 @@ package struct KeyPairs: RandomAccessCollection, Sendable, Equatable, Expressibl
     private func part(_ number: Int) -> [UInt8] { Array(bytes[range(number)]) }
 
     private func range(_ number: Int) -> Range<Int> { (number == 0 ? 0 : Int(ends[number - 1]))..<Int(ends[number]) }
-}
-
-/// Escapes for characters beyond the first 65,536, which JSON can write as two halves, `\ud83d\ude00`, but YAML cannot.
-enum SurrogatePairs {
-    /// The text with the characters instead of such escapes; nil if there are none.
-    static func joined(in text: [UInt8]) -> [UInt8]? {
-        var joined: [UInt8] = []
-        joined.reserveCapacity(text.count)
-        var rest = text[...]
-        while let byte = rest.first {
-            if let scalar = pair(at: rest) {
-                joined += Array(String(scalar).utf8)
-                rest = rest.dropFirst(2 * length)
-            } else {
-                // An escaped backslash does not start an escape.
-                let count = byte == UInt8(ascii: "\\") ? 2 : 1
-                joined += rest.prefix(count)
-                rest = rest.dropFirst(count)
-            }
-        }
-        return joined.count == text.count ? nil : joined
-    }
-
-    /// The length of `\u` with four hexadecimal digits.
-    static let length = 6
-
-    private static func pair(at text: ArraySlice<UInt8>) -> Unicode.Scalar? {
-        guard let high = unit(at: text), let low = unit(at: text.dropFirst(length)),
-            UTF16.isLeadSurrogate(high), UTF16.isTrailSurrogate(low)
-        else { return nil }
-        return UTF16.decode(UTF16.EncodedScalar([high, low]))
-    }
-
-    /// The number in the escape at the start of a text; nil if there is none.
-    static func unit(at text: ArraySlice<UInt8>) -> UInt16? {
-        guard text.starts(with: [UInt8(ascii: "\\"), UInt8(ascii: "u")]) else { return nil }
-        let digits = text.dropFirst(2).prefix(4)
-        guard digits.count == 4, digits.allSatisfy({ Character(Unicode.Scalar($0)).isHexDigit }) else { return nil }
-        return UInt16(String(decoding: digits, as: UTF8.self), radix: 16)
-    }
 }

@@ -5,7 +5,7 @@ import YAMLSyntax
 /// A file of up to ``KeyFile/largest`` bytes is one part. Only files that `export` wrote can be longer: their keys are
 /// sorted, so that none can appear twice.
 package struct KeyFileReader: Sendable {
-    private let path: String
+    package let path: String
     /// The name that shows the form of the file.
     private let name: String
     private let largestWhole: Int

@@ -6,6 +6,8 @@ package struct Expansion {
     package private(set) var secrets: Set<SecretReference> = []
     /// The secrets that it has found in the values of keys.
     package private(set) var secretsOfValues: Set<SecretReference> = []
+    /// The calls that may run and are bound to contexts, by the numbers of their steps.
+    package private(set) var boundCalls: [Int: PlaybookCall] = [:]
     private var findings: Set<Diagnostic> = []
     private let actions: [String: ActionDeclaration]
     private let leftOut: Set<Int>
@@ -42,7 +44,12 @@ package struct Expansion {
     }
 
     /// The errors in the order of the files, each with the name of its file.
-    package func errors(in checked: CheckedPlaybook) -> [Diagnostic] {
+    package func errors(in checked: CheckedPlaybook) -> [Diagnostic] { located(in: checked).filter(\.isError) }
+
+    /// The same for the warnings.
+    package func warnings(in checked: CheckedPlaybook) -> [Diagnostic] { located(in: checked).filter { !$0.isError } }
+
+    private func located(in checked: CheckedPlaybook) -> [Diagnostic] {
         let sorted = findings.sorted { ($0.range, $0.message) < ($1.range, $1.message) }
         return sorted.map { $0.located(among: checked.sources.map(\.name)) }
     }
@@ -68,9 +75,13 @@ package struct Expansion {
         }
         guard let group = step.group else {
             guard let action = actions[step.action] else { return }
-            if !readsArguments { countEntries(in: step.arguments, scope) }
+            if !readsArguments {
+                countEntries(in: step.arguments, scope)
+                checkRequestSize(of: step, action, scope)
+            }
             return read(in: scope) { StepBatch.read(step.arguments, of: action, by: $0) }
         }
+        if willRun, let call = group.call, call.contexts != nil { boundCalls[call.number] = call }
         let entered = group.call?.enter(from: scope)
         keep(entered?.errors ?? [])
         visit(group.steps, in: entered?.scope ?? scope)
@@ -87,6 +98,26 @@ package struct Expansion {
         entries += scopes.count
         if entries > Self.mostEntries { keep([.tooManyEntriesInAll(at: items.range)]) }
         for scope in entry.body.hasRepeatedEntry ? scopes : [] { countEntries(in: entry.body, scope) }
+    }
+
+    /// Warns of a transaction that its repeated entries make too large, as the checker does for written ones.
+    private mutating func checkRequestSize(of step: PlaybookStep, _ action: ActionDeclaration, _ scope: Scope) {
+        let lists = ["if", "then", "else"].compactMap { step.arguments[$0] }
+        guard willRun, entries <= Self.mostEntries, lists.contains(where: \.hasRepeatedEntry),
+            !findings.contains(where: { $0.code == .largeRequest && $0.range.start == step.arguments.range.start })
+        else { return }
+        let counts = lists.map { list in
+            (list.items ?? []).reduce(0) { $0 + (RepeatedEntry($1)?.count(in: scope) ?? 1) }
+        }
+        // Only the number of operations is known if a value comes from a file or from the run.
+        if let problem = RequestLimits.problem(operations: counts.max() ?? 0) {
+            let place = SourceRange(at: step.arguments.range.start)
+            findings.insert(Diagnostic(problem.code, at: place, problem.message, help: problem.help))
+            return
+        }
+        let reader = ArgumentReader(scope: scope, pass: .bind)
+        action.read(step.arguments, reader)
+        findings.formUnion(reader.findings.filter { $0.code == .largeRequest })
     }
 
     /// The scope of each iteration. Items that only the run knows count as one, without a value.
@@ -120,11 +151,13 @@ extension PlaybookChecker {
         guard let playbook = checked.playbook else { return [] }
         var scope = checked.scope
         inputs.apply(to: &scope, playbook.inputs)
-        let errors = Expansion(of: playbook, in: scope, actions: Array(actions.values)).errors(in: checked)
+        let expansion = Expansion(of: playbook, in: scope, actions: Array(actions.values))
+        let errors = expansion.errors(in: checked)
         guard errors.isEmpty, !checked.findings.contains(where: { $0.code == .tooManyIterations }) else {
             return errors
         }
         let findings = Diagnostic.inOrder(Array(LoopLimits(of: playbook, in: scope).findings))
+        guard !findings.isEmpty else { return expansion.warnings(in: checked) }
         return findings.map { $0.located(among: checked.sources.map(\.name)) }
     }
 }

@@ -1,7 +1,7 @@
 import YAMLSyntax
 
 /// Reads every `include:` before the playbook is checked. The steps of a file replace their include, and a called
-/// playbook replaces its path. The positions in both refer to their own files.
+/// playbook replaces its path. The positions in both refer to their own files. It also reads each ``TemplateFile``.
 struct IncludeResolver {
     /// The maximum nesting depth of included files.
     static let deepest = 32
@@ -9,7 +9,13 @@ struct IncludeResolver {
     static let mostBytes = 4 << 20
 
     private(set) var findings: [Diagnostic] = []
+    /// The files in the order of their numbers, as findings may quote them.
     private(set) var sources: [SourceText] = []
+    /// The whole texts of the files of steps, and of the templates.
+    private(set) var included: [SourceText] = []
+    private(set) var templates: [SourceText] = []
+    /// The templates that have been read, by name, with their numbers; nil for one that cannot be used.
+    private var knownTemplates: [String: (source: SourceText, number: Int)?] = [:]
     private let read: IncludedFile.Reader?
     private var size = 0
     /// How many of the open files are called playbooks.
@@ -25,7 +31,12 @@ struct IncludeResolver {
     /// A playbook with the included steps.
     mutating func resolve(_ root: Node, of name: String) -> Node {
         size = root.size
-        return replacing(["steps"], in: root) { resolver, list in resolver.expand(list, in: name) }
+        return expand(playbook: root, in: name)
+    }
+
+    private mutating func expand(playbook root: Node, in name: String) -> Node {
+        let withDefaults = replacing(["defaults"], in: root) { $0.readingTemplates(of: $1, in: name) }
+        return replacing(["steps"], in: withDefaults) { $0.expand($1, in: name) }
     }
 
     /// A list of steps, or a rescue that contains one.
@@ -37,6 +48,7 @@ struct IncludeResolver {
         list.content = .sequence(
             items.flatMap { item -> [Node] in
                 if let include = item.include { return steps(of: include, item, in: name) }
+                if item["action"] != nil { return [readingTemplates(of: item, in: name)] }
                 return [
                     replacing(["block", "rescue", "always"], in: item) { resolver, list in
                         resolver.expand(list, in: name)
@@ -85,16 +97,13 @@ struct IncludeResolver {
 
     /// The content of a file; nil after a finding.
     private mutating func root(of file: IncludedFile, _ include: Node) -> Node? {
-        bytes += file.bytes.count
-        guard bytes <= Self.mostBytes else {
-            refuse(
-                include, "with \"\(file.name)\" the included files have more than \(Self.mostBytes >> 20) MiB together",
-                .limit, help: "split the playbook, or move large values to files with {file: PATH}")
-            return nil
-        }
+        guard count(file, at: include) else { return nil }
         let document = YAMLDocument.parse(file.bytes, name: file.name)
         let number = numbers[file.identity] ?? sources.count + 1
-        if numbers.updateValue(number, forKey: file.identity) == nil { sources.append(document.source) }
+        if numbers.updateValue(number, forKey: file.identity) == nil {
+            sources.append(document.source)
+            included.append(document.source)
+        }
         findings += document.problems.map { Diagnostic($0).inFile(number) }
         guard let root = document.root?.inFile(number) else { return nil }
         size += root.size
@@ -128,10 +137,73 @@ struct IncludeResolver {
         }
         open.append((file.identity, file.name))
         calls += 1
-        let playbook = replacing(["steps"], in: root) { $0.expand($1, in: file.name) }
+        let playbook = expand(playbook: root, in: file.name)
         calls -= 1
         open.removeLast()
         return [replacing(["include"], in: item) { _, _ in playbook }]
+    }
+
+    // MARK: Templates
+
+    /// A step, or `defaults:`, with the texts of the templates in its arguments.
+    private mutating func readingTemplates(of step: Node, in name: String) -> Node {
+        guard step["with"]?.holds({ $0[TemplateFile.key] != nil }) == true else { return step }
+        return replacing(["with"], in: step) { $0.readingTemplates(in: $1, isValue: false, name) }
+    }
+
+    /// - Parameter isValue: whether the node is below `value`, as a comparison is.
+    private mutating func readingTemplates(in node: Node, isValue: Bool, _ name: String) -> Node {
+        if isValue, node.entries?.count == 1, node[TemplateFile.key] != nil {
+            return replacing([TemplateFile.key], in: node) { $0.template(at: $1, from: name) }
+        }
+        var copy = node
+        if let items = node.items {
+            copy.content = .sequence(items.map { readingTemplates(in: $0, isValue: isValue, name) })
+        }
+        guard var entries = node.entries else { return copy }
+        for (index, entry) in entries.enumerated() where entry.key != RepeatedEntry.key {
+            entries[index].value = readingTemplates(in: entry.value, isValue: isValue || entry.key == "value", name)
+        }
+        copy.content = .mapping(entries)
+        return copy
+    }
+
+    private mutating func template(at node: Node, from name: String) -> Node {
+        guard let path = checked({ Literal<String>.read(node, by: $0) })?.value else { return node.faulty }
+        let result =
+            read?(path, name) ?? .failure(UnreadableContent("only a playbook that is a file can have templates"))
+        switch result {
+        case .failure(let error): refuse(node, "cannot use the template \"\(path)\": \(error.reason)")
+        case .success(let file):
+            if knownTemplates[file.name] == nil { knownTemplates[file.name] = .some(add(template: file, at: node)) }
+            if case let known?? = knownTemplates[file.name] {
+                return TemplateFile.node(path: node, known.source, file: known.number)
+            }
+        }
+        return node.faulty
+    }
+
+    /// The text and the number of a new template; nil after a finding.
+    private mutating func add(template file: IncludedFile, at node: Node) -> (source: SourceText, number: Int)? {
+        guard count(file, at: node) else { return nil }
+        let (source, problem) = YAMLDocument.decode(file.bytes, name: file.name)
+        templates.append(source)
+        sources.append(source.onlyExpressions)
+        guard let problem else { return (source, sources.count) }
+        findings.append(Diagnostic(problem).inFile(sources.count))
+        return nil
+    }
+
+    // MARK: Findings
+
+    /// Adds a file to the total size; false after a finding.
+    private mutating func count(_ file: IncludedFile, at node: Node) -> Bool {
+        bytes += file.bytes.count
+        guard bytes > Self.mostBytes else { return true }
+        refuse(
+            node, "with \"\(file.name)\" the included files have more than \(Self.mostBytes >> 20) MiB together",
+            .limit, help: "split the playbook, or move large values to files with {file: PATH}")
+        return false
     }
 
     /// Reads something, and keeps the findings.

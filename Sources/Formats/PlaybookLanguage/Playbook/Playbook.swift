@@ -14,6 +14,8 @@ package struct Playbook: Sendable {
     package var notify: Node?
     /// The value of `accept:`, for `AcceptedCodes.bind`.
     package var accept: Node?
+    /// The names and patterns of `contexts:`; nil if it runs with any context, or with none.
+    package var contexts: [String]?
     package var steps: [PlaybookStep]
     /// Whether any expression uses `db_quota` or `db_quota_usage`, which need one call per member.
     package var mentionsQuota: Bool
@@ -61,6 +63,10 @@ package struct CheckedPlaybook: Sendable {
     package var source: SourceText
     /// The included files, in the order in which they were read.
     package var included: [SourceText] = []
+    /// The templates, with their whole texts.
+    package var templates: [SourceText] = []
+    /// Both kinds of files by their numbers, as findings may quote them.
+    package var otherSources: [SourceText] = []
     /// Nil if one of the findings is an error.
     package var playbook: Playbook?
     /// The names for the playbook's expressions, with their types, but without values.
@@ -68,7 +74,7 @@ package struct CheckedPlaybook: Sendable {
     /// All findings, in the order of the file.
     package var findings: [Diagnostic]
 
-    package var sources: [SourceText] { [source] + included }
+    package var sources: [SourceText] { [source] + otherSources }
     package var hasErrors: Bool { findings.contains(where: \.isError) }
 }
 

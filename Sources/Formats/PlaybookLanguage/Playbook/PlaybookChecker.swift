@@ -25,7 +25,7 @@ package struct PlaybookChecker: Sendable {
         var findings = document.problems.map { Diagnostic($0) }
         if let foreign = Diagnostic.otherTool(document) {
             return CheckedPlaybook(
-                source: document.source, included: [], playbook: nil, scope: .standard,
+                source: document.source, playbook: nil, scope: .standard,
                 findings: [foreign.located(among: [document.source.name])])
         }
         var scope = Scope.standard
@@ -38,8 +38,8 @@ package struct PlaybookChecker: Sendable {
         let ordered = Diagnostic.inOrder(findings).map { $0.noting(document.aliases).located(among: names) }
         let isRight = !ordered.contains(where: \.isError)
         return CheckedPlaybook(
-            source: document.source, included: includes.sources, playbook: isRight ? playbook : nil, scope: scope,
-            findings: ordered)
+            source: document.source, included: includes.included, templates: includes.templates,
+            otherSources: includes.sources, playbook: isRight ? playbook : nil, scope: scope, findings: ordered)
     }
 
     private func read(
@@ -67,6 +67,7 @@ package struct PlaybookChecker: Sendable {
             window: fields.window, lock: fields.lock ?? LockSettings(), notify: head.notify, steps: checker.steps,
             mentionsQuota: !mentions.isDisjoint(with: Mention.quota), secrets: Set(mentions.compactMap(\.secret)))
         playbook.accept = head.accept
+        playbook.contexts = head.contexts
         playbook.composesSecrets = mentions.contains { if case .composedSecret = $0 { true } else { false } }
         playbook.namedSecrets = root["secrets"]
         playbook.secretsOfValues = Set(mentions.compactMap(\.secretOfValue))

@@ -7,6 +7,8 @@ struct PlaybookFields: ArgumentSet {
     @Argument("A description of the playbook.") var description: Literal<String>?
     @Argument("The inputs, which can be set for each run.") var inputs: AnyNode?
     @Argument("Named secrets, which the values of keys can use as secrets.NAME.") var secrets: AnyNode?
+    @Argument("The contexts that the playbook is for, by name or pattern. It is refused with any other.")
+    var contexts: [Literal<String>]?
     @Argument("The connection to the cluster.") var cluster: AnyNode?
     @Argument("The maintenance window: changes start only in this time of day.") var window: TimeWindow?
     @Argument("The run lock, which prevents two runs from changing the cluster at the same time.") var lock:
@@ -17,6 +19,11 @@ struct PlaybookFields: ArgumentSet {
     @Argument("The steps, in order.") var steps: AnyNode
 
     func validate() -> [FieldProblem] {
+        if contexts?.isEmpty == true {
+            return [
+                FieldProblem("contexts", "the list of contexts is empty", help: "name a context, or remove the key")
+            ]
+        }
         guard name.value.trimmingBlanks.isEmpty else { return [] }
         return [FieldProblem("name", "the playbook needs a name", code: .invalidText)]
     }
@@ -24,6 +31,7 @@ struct PlaybookFields: ArgumentSet {
     /// The names of these keys in other tools.
     static let otherNames = [
         "vars": "inputs", "variables": "inputs", "params": "inputs", "parameters": "inputs", "heartbeat": "notify",
+        "context": "contexts",
     ]
 }
 

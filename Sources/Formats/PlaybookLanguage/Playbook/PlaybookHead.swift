@@ -29,6 +29,9 @@ struct PlaybookHead {
         if let accept { take(AcceptedCodes.inspect(accept, in: PlaybookChecker.clusterScope(scope))) }
     }
 
+    /// The names and patterns of `contexts:`.
+    var contexts: [String]? { fields?.contexts?.map(\.value) }
+
     private mutating func take(_ inspection: Inspection) {
         findings += inspection.findings
         mentions.formUnion(inspection.mentions)

@@ -200,28 +200,7 @@ package struct MessageBody: ScalarValue {
         guard let scalar = node.scalar, Template.isTemplate(scalar) else {
             return String.read(node, by: reader).map(MessageBody.init)
         }
-        return reader.evaluate(scalar, at: node.range, as: valueType, isMessage: true).flatMap(MessageBody.init)
-    }
-}
-
-/// A place in a text: whether it is JSON, and whether the place is inside one of its strings.
-struct JSONPlace {
-    private var isJSON: Bool?
-    private var isInString = false
-
-    /// Moves behind `text`.
-    mutating func pass(_ text: String) {
-        if isJSON == nil, let first = text.first(where: { !$0.isWhitespace }) { isJSON = "{[\"".contains(first) }
-        guard isJSON == true else { return }
-        var isEscaped = false
-        for byte in text.utf8 {
-            if byte == UInt8(ascii: "\""), !isEscaped { isInString.toggle() }
-            isEscaped = byte == UInt8(ascii: "\\") && !isEscaped
-        }
-    }
-
-    /// The text to insert at this place.
-    func fitting(_ text: String) -> String {
-        isInString ? String(JSONValue.string(text).line.dropFirst().dropLast()) : text
+        return reader.evaluate(scalar, at: node.range, as: valueType, escaping: .ifItBeginsLikeJSON).flatMap(
+            MessageBody.init)
     }
 }

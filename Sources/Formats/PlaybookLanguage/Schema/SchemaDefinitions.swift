@@ -16,7 +16,10 @@ struct SchemaDefinitions {
         ])
         definitions["secret"] = Self.secret
         definitions["bytes"] = Self.bytes()
-        definitions["value"] = Self.bytes(also: [("env", "An environment variable that contains a secret.")])
+        definitions["value"] = Self.bytes(also: [
+            ("env", "An environment variable that contains a secret."),
+            (TemplateFile.key, "A file whose text can have expressions and secrets, relative to this file."),
+        ])
         return .object(definitions.sorted { $0.key < $1.key }.map { ($0.key, $0.value) })
     }
 

@@ -15,6 +15,8 @@ package struct PlaybookCall: Sendable {
     package let inputs: [InputDeclaration]
     /// Its `notify:`, which the run does not use.
     package let notify: Node?
+    /// Its `contexts:`.
+    package let contexts: [String]?
     /// Its `secrets:`.
     let namedSecrets: Node?
     /// Its names with their types.

@@ -38,6 +38,7 @@ private struct IntentWords {
 
     /// A value, or a comparison with one, without evaluating it.
     private static func written(_ node: Node) -> String? {
+        if let file = TemplateFile(node) { return "{template: \(file.path)}" }
         if let text = node.scalar?.text { return text.count <= 60 ? text : "…" }
         return node.entries.map {
             "{" + $0.map { "\($0.key): \(written($0.value) ?? "…")" }.joined(separator: ", ") + "}"

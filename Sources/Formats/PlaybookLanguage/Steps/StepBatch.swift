@@ -24,14 +24,18 @@ package enum StepBatch {
         }
         let arguments = withoutItems(node)
         var scope = scope
+        scope.computedSize = ComputedSize()
         if let list = node[items] { scope.declareItem(of: list) }
         let varying = (arguments.entries ?? []).filter { $0.value.scalar?.text.contains("${{") != false }
         var all: [Arguments] = []
         for (index, value) in values.enumerated() {
             scope.setItem(value, at: index)
-            if let first = all.first, let item = Binding(in: scope, { first.rereading(varying, by: $0) }).value {
+            switch all.first.map({ first in Binding(in: scope) { first.rereading(varying, by: $0) } }) {
+            case .bound(let item)?:
                 all.append(item)
                 continue
+            case .invalid(let findings)? where scope.computedSize?.isExceeded == true: return .invalid(findings)
+            default: break
             }
             switch type.bind(arguments, in: scope) {
             case .bound(let one): all.append(one)

@@ -24,7 +24,7 @@ extension StepsChecker {
         let callee = checkSteps(of: playbook, head, in: names)
         let call = PlaybookCall(
             number: number, name: site.name, arguments: site.arguments, inputs: head.inputs, notify: head.notify,
-            namedSecrets: playbook["secrets"], names: callee.scope)
+            contexts: head.contexts, namedSecrets: playbook["secrets"], names: callee.scope)
         var group = StepGroup(steps: callee.steps.map { $0.inside(call, login: login) })
         group.call = call
         return group

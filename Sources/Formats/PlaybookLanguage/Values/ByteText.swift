@@ -51,10 +51,10 @@ extension ByteText: PlaybookValue {
         return form.bytes(of: text, at: entry.value.range, by: reader).map { ByteText($0) }
     }
 
-    private static func readText(_ node: Node, by reader: ArgumentReader) -> ByteText? {
+    static func readText(_ node: Node, escaping: JSONEscaping = .never, by reader: ArgumentReader) -> ByteText? {
         guard let scalar = reader.scalar(node, wanted: "text") else { return nil }
         guard Template.isTemplate(scalar) else { return String.read(node, by: reader).map { ByteText($0) } }
-        return reader.evaluate(scalar, at: node.range, as: .bytes).flatMap {
+        return reader.evaluate(scalar, at: node.range, as: .bytes, escaping: escaping).flatMap {
             reader.converted($0, to: ByteText.self, at: node.range)
         }
     }

@@ -1,7 +1,7 @@
 import Synchronization
 package import YAMLSyntax
 
-/// The value of a key: a ``ByteText`` that can use the playbook's named secrets, or `{env: NAME}`.
+/// The value of a key: a ``ByteText`` that can use the playbook's named secrets, `{env: NAME}`, or `{template: PATH}`.
 ///
 /// Binding reads no secret. A value that has one gets its bytes from ``reveal(_:)``, just before its step is planned or
 /// run. So no scope, and nothing that is made from one, ever holds a secret.
@@ -15,6 +15,10 @@ package struct KeyContent: Sendable {
     }
 
     private let form: Form
+    /// Set for a JSON template, and for a JSON value with a secret.
+    private var document: WrittenDocument?
+    /// Whether it comes from a template.
+    package private(set) var isTemplate = false
 
     package init(_ bytes: [UInt8]) { form = .plain(bytes) }
 
@@ -24,35 +28,65 @@ package struct KeyContent: Sendable {
     package var bytes: [UInt8]? {
         switch form {
         case .plain(let bytes): bytes
-        case .secret(let content): content.revealed.withLock { $0 }
+        case .secret(let content): content.state.withLock { $0.bytes }
         }
     }
 
     /// The secrets in it.
-    package var secretReferences: [SecretReference] {
-        guard case .secret(let content) = form else { return [] }
-        return content.references
-    }
+    package var secretReferences: [SecretReference] { secretContent?.references ?? [] }
 
-    package var hasSecret: Bool { if case .secret = form { true } else { false } }
+    package var hasSecret: Bool { secretContent != nil }
+
+    /// Whether a plan names the paths that it changes.
+    package var isDocument: Bool { document != nil }
+
+    /// Why a plan has not got some of its secrets; empty if it has got all, or has not tried.
+    package var missingSecrets: [String] { secretContent?.state.withLock { $0.missing } ?? [] }
+
+    private var secretContent: SecretContent? { if case .secret(let content) = form { content } else { nil } }
 
     /// Puts the value together, also in the copies of this one.
     ///
     /// - Parameter secrets: the bytes of ``secretReferences``, in their order.
     /// - Throws: if they do not fit into the value. The reason quotes none of them.
     package func reveal(_ secrets: [[UInt8]]) throws(UnreadableContent) {
-        guard case .secret(let content) = form else { return }
+        guard let content = secretContent else { return }
         let bytes = try content.bytes(with: secrets)
-        content.revealed.withLock { $0 = bytes }
+        content.state.withLock { $0 = SecretContent.State(bytes: bytes, secrets: secrets) }
+    }
+
+    /// Keeps those secrets that a plan could read, for ``change(from:)``. The value gets no bytes.
+    ///
+    /// - Parameters:
+    ///   - secrets: in the order of ``secretReferences``; nil for a missing one.
+    ///   - missing: why these cannot be read.
+    package func reveal(only secrets: [[UInt8]?], missing: [String]) {
+        secretContent?.state.withLock { $0 = SecretContent.State(secrets: secrets, missing: missing) }
+    }
+
+    /// How it differs from what its key has; nil unless it is a document.
+    package func change(from old: DocumentChange.OldValue) -> DocumentChange? {
+        guard let document else { return nil }
+        var known: [String: String] = [:]
+        for (name, secret) in zip(document.secretNames, secretContent?.state.withLock { $0.secrets } ?? []) {
+            known[name] = secret.flatMap { String(validating: $0, as: UTF8.self) }
+        }
+        return document.change(from: old, knowing: known)
     }
 }
 
 /// A value whose secrets are inserted later.
 private final class SecretContent: Sendable {
+    struct State {
+        var bytes: [UInt8]?
+        var secrets: [[UInt8]?] = []
+        var missing: [String] = []
+    }
+
     let references: [SecretReference]
     /// The value as it is written, with the names of the references; nil if it is nothing but one secret.
     let template: (written: WrittenValue, names: [String])?
-    let revealed = Mutex<[UInt8]?>(nil)
+    let state = Mutex(State())
 
     init(_ references: [SecretReference], in template: (written: WrittenValue, names: [String])? = nil) {
         self.references = references
@@ -65,13 +99,19 @@ private final class SecretContent: Sendable {
         guard texts.count == secrets.count else {
             throw UnreadableContent("a secret that is not valid UTF-8 can only be a whole value")
         }
-        let scope = written.scope.withSecrets(zip(names, texts))
-        // The findings could quote a secret.
-        guard let value = ByteText.read(written.node, by: ArgumentReader(scope: scope, pass: .bind)) else {
-            let isEncoded = written.node.entries != nil
+        let reader = ArgumentReader(scope: written.scope.withSecrets(zip(names, texts)), pass: .bind)
+        guard let bytes = KeyContent.bytes(of: written.node, by: reader) else {
+            // Other findings could quote a secret.
+            if let limit = reader.findings.first(where: { $0.code == .limit }) {
+                throw UnreadableContent(limit.message)
+            }
+            let isEncoded = written.node.entries != nil && TemplateFile(written.node) == nil
             throw UnreadableContent(isEncoded ? "it is not valid base64 or hex" : "an expression cannot be evaluated")
         }
-        return value.bytes
+        if let problem = TemplateFile(written.node)?.problem(ofResult: bytes) {
+            throw UnreadableContent("\(problem); \(TemplateFile.helpForResult)")
+        }
+        return bytes
     }
 }
 
@@ -82,24 +122,71 @@ extension KeyContent: ArgumentValue {
     package var printed: Value { .string("") }
 
     package static func read(_ node: Node, by reader: ArgumentReader) -> KeyContent? {
+        read(node, allowsNamedSecrets: true, by: reader)
+    }
+
+    /// - Parameter allowsNamedSecrets: if false, `secrets.NAME` is an error, as it is outside of values.
+    package static func read(_ node: Node, allowsNamedSecrets: Bool, by reader: ArgumentReader) -> KeyContent? {
         if node.entries?.count == 1, node["env"] != nil {
             return reader.secretOfValue(node).map { KeyContent(SecretContent([$0])) }
         }
+        let file = TemplateFile(node)
+        if reader.pass == .check, file?.mustBeJSON == true, let error = file?.syntaxError { reader.report(error) }
         // A playbook that uses a secret without declaring any has not passed the check.
-        let paths = reader.pass == .bind && reader.scope.secrets.isEmpty ? [] : pathsOfSecrets(in: node)
-        guard !paths.isEmpty else {
-            return ByteText.read(node, by: reader, otherForms: ["env"]).map { KeyContent($0.bytes) }
-        }
+        let hasNoSecrets = !allowsNamedSecrets || reader.pass == .bind && reader.scope.secrets.isEmpty
+        let paths = hasNoSecrets ? [] : pathsOfSecrets(in: file?.text ?? node)
         let names = Set(paths.compactMap { $0.dropFirst().first }).sorted()
+        var content = paths.isEmpty ? readPlain(node, by: reader) : read(node, withSecrets: names, by: reader)
+        content?.isTemplate = file != nil
+        if reader.pass == .bind, file != nil || !paths.isEmpty {
+            content?.document = WrittenDocument(node, secretNames: names, in: reader.scope)
+        }
+        return content
+    }
+
+    private static func readPlain(_ node: Node, by reader: ArgumentReader) -> KeyContent? {
+        guard let bytes = bytes(of: node, by: reader) else { return nil }
+        if reader.pass == .bind, let problem = TemplateFile(node)?.problem(ofResult: bytes) {
+            reader.report(Diagnostic(.invalidText, at: node.range.firstLine, problem, help: TemplateFile.helpForResult))
+            return nil
+        }
+        guard let path = node["file"], let name = reader.scope.declaredSecrets.firstUsed(in: bytes) else {
+            return KeyContent(bytes)
+        }
+        reader.report(
+            Diagnostic(
+                .unreadableContent, at: path.range.firstLine,
+                "the file has an expression with secrets.\(name), and {file: PATH} would write it as it is",
+                help: "to insert the secret, write {template: PATH}, with a path that is relative to the playbook"))
+        return nil
+    }
+
+    private static func read(_ node: Node, withSecrets names: [String], by reader: ArgumentReader) -> KeyContent? {
         // The checker has read the declarations once, for all steps.
         let declared = reader.pass == .bind ? names.compactMap { reader.scope.secrets[$0] } : []
         let references = declared.compactMap(reader.secretOfValue)
         // This finds the mistakes in the rest of the value. The stand-in is also valid as base64 and as hex.
         let trial = reader.scope.withSecrets(names.map { ($0, "0000") })
-        guard reader.withScope(trial, { ByteText.read(node, by: reader) }) != nil, references.count == names.count
-        else { return nil }
+        guard reader.withScope(trial, { bytes(of: node, by: reader) }) != nil, references.count == names.count else {
+            return nil
+        }
         let isWhole = node.scalar.flatMap { Template.parse($0).template.whole?.path } != nil
         return KeyContent(SecretContent(references, in: isWhole ? nil : (WrittenValue(node, in: reader.scope), names)))
+    }
+
+    /// Evaluates any form but `{env: NAME}`.
+    fileprivate static func bytes(of node: Node, by reader: ArgumentReader) -> [UInt8]? {
+        if let file = TemplateFile(node) {
+            return ByteText.readText(file.text, escaping: file.escaping, by: reader)?.bytes
+        }
+        if node[TemplateFile.key]?.isFaulty == true {
+            reader.passOver()
+            return nil
+        }
+        guard node.entries == nil else {
+            return ByteText.read(node, by: reader, otherForms: ["env", TemplateFile.key])?.bytes
+        }
+        return ByteText.readText(node, escaping: .ifJSON, by: reader)?.bytes
     }
 
     /// The paths below `secrets` in a text, also in an encoded one. The path of a file is not a part of the value.
@@ -125,7 +212,7 @@ extension Node {
 
 extension Scope {
     /// The scope for the value of a key, which is the only one with `secrets`.
-    fileprivate func withSecrets(_ texts: some Sequence<(String, String)>) -> Scope {
+    func withSecrets(_ texts: some Sequence<(String, String)>) -> Scope {
         var scope = self
         scope.declare(KeyContent.secrets, secrets.mapValues { _ in FieldType(.string) })
         for (name, text) in texts { scope.set("\(KeyContent.secrets).\(name)", .string(text)) }

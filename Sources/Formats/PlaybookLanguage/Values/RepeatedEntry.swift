@@ -63,6 +63,12 @@ package struct RepeatedEntry {
     /// Whether `when` is known to be false in this scope.
     func isLeftOut(in scope: Scope) -> Bool { holds(by: ArgumentReader(scope: scope, pass: .bind)) == false }
 
+    /// How many entries it stands for at most; one if its items are not known.
+    func count(in scope: Scope) -> Int {
+        let scopes = items.flatMap { LoopItems.scopes($0, in: scope) } ?? [scope]
+        return scopes.count { !isLeftOut(in: $0) }
+    }
+
     /// The entry for one item, or nothing if its condition is false.
     private func readOnce<Element>(by reader: ArgumentReader, _ readBody: (Node) -> Element?) -> [Element]? {
         switch holds(by: reader) {

@@ -25,7 +25,8 @@ package indirect enum JournalRecord: Sendable {
     /// Up to version 6, a step does not have the revision at which it ended. Up to version 7, a person has no actor and
     /// no commit. Up to version 8, the label of a loop item has all its fields, and what is still wrong after a run is
     /// only among its warnings. Up to version 9, a note is only a text, and a run has no list `attention`. Up to
-    /// version 10, an offered command is only a part of a sentence, and every write of a key compares that key.
+    /// version 10, an offered command is only a part of a sentence, and every write of a key compares that key. A
+    /// person has no etcd user there.
     package static let version = 11
 }
 
@@ -147,6 +148,8 @@ package struct JournalPerson: Sendable, Hashable, Codable {
     /// Who has triggered the CI job, and the commit that it runs on; nil outside CI.
     package var actor: String?
     package var commit: String?
+    /// The user of its login, or the common name of its client certificate; nil if it has neither.
+    package var etcdUser: String?
 
     package init() {}
 }

@@ -24,6 +24,8 @@ package struct JournalSummary: Sendable, Hashable, Codable {
     /// Who has triggered the CI job, and the commit that it ran on; nil outside CI.
     package var actor: String?
     package var commit: String?
+    /// The etcd users of the run and of its resumptions, each of them once; nil if it had none.
+    package var etcdUsers: [String]?
 
     package init(
         run: String, playbook: String, path: String, cluster: String?, started: Timestamp, ended: Timestamp?,

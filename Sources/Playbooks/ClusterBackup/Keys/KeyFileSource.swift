@@ -16,6 +16,8 @@ package struct KeyFileSource: Sendable {
     private var merged: KeyPairs?
     /// What is put in front of each key.
     package var addedPrefix: [UInt8] = []
+    /// The secrets of the playbook, which its files must not try to use.
+    package var declaredSecrets = DeclaredSecrets()
     /// Stands for all pairs in a saved plan; known after the last of them.
     package private(set) var digest: ValueDigest
     /// Whether the file says that the cluster had more keys than it has; known after the last pairs.
@@ -121,10 +123,10 @@ package struct KeyFileSource: Sendable {
             found = pairs.isEmpty ? nil : pairs
         } else if let files = folder {
             folder = []
-            found = files.isEmpty ? nil : try Self.read(files, from)
+            found = files.isEmpty ? nil : try read(files, from)
             if let found { digest = ValueDigest(ofPairs: found) }
         } else {
-            found = try Self.read(&file, from)
+            found = try Self.read(&file, from, declaredSecrets)
         }
         isCut = isCut || found?.isCut == true
         guard let found, !addedPrefix.isEmpty else { return found }
@@ -134,12 +136,22 @@ package struct KeyFileSource: Sendable {
     }
 
     /// The next part of a file; nil after the last one.
-    private static func read(_ file: inout KeyFileReader, _ path: String) throws(StepFailure) -> KeyPairs? {
+    private static func read(_ file: inout KeyFileReader, _ path: String, _ secrets: DeclaredSecrets)
+        throws(StepFailure) -> KeyPairs?
+    {
         let pairs: KeyPairs
         do throws(UnreadableKeys) {
             guard let part = try file.next() else { return nil }
             pairs = part
-        } catch { throw StepFailure(.file, "\(path) cannot be imported: \(error.reason)") }
+        } catch {
+            // Without quotes, an expression is a syntax error in most formats.
+            let text = secrets.isEmpty ? nil : readFile(file.path, limit: KeyFile.largest)
+            if let name = text.flatMap({ secrets.firstUsed(in: Array($0.utf8)) }) { throw .usesSecret(name, in: path) }
+            throw StepFailure(.file, "\(path) cannot be imported: \(error.reason)")
+        }
+        if !secrets.isEmpty, let name = pairs.lazy.compactMap({ secrets.firstUsed(in: $0.key + $0.value) }).first {
+            throw .usesSecret(name, in: path)
+        }
         // A file that export wrote is sorted, which shows it without a set of all keys.
         if pairs.isSorted { return pairs }
         var seen: Set<[UInt8]> = []
@@ -152,13 +164,13 @@ package struct KeyFileSource: Sendable {
     // MARK: Folders
 
     /// The pairs of several files, which fit into memory.
-    private static func read(_ files: [String], _ folder: String) throws(StepFailure) -> KeyPairs {
+    private func read(_ files: [String], _ folder: String) throws(StepFailure) -> KeyPairs {
         var all = KeyPairs()
         var places: [[UInt8]: String] = [:]
         var size = 0
         for path in files {
             var file = KeyFileReader(path: path)
-            while let pairs = try read(&file, path) {
+            while let pairs = try Self.read(&file, path, declaredSecrets) {
                 for index in pairs.indices {
                     let pair = pairs[index]
                     if let other = places.updateValue(path, forKey: pair.key) {
@@ -214,6 +226,13 @@ extension KeyPairs {
 }
 
 extension StepFailure {
+    fileprivate static func usesSecret(_ name: String, in file: String) -> StepFailure {
+        StepFailure(
+            .file, "\(file) has an expression with secrets.\(name), but a file of keys is written as it is",
+            help: "move that value to a file of its own, and write it with value: {template: PATH} in put, or in the "
+                + "keys of sync")
+    }
+
     /// Why a file of keys is incomplete.
     package static func cut(_ file: String) -> StepFailure {
         StepFailure(

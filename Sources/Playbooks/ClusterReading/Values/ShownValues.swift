@@ -15,6 +15,7 @@ package enum ShownValues: Sendable {
     /// Those that are written in a playbook, without an expression: its reader sees them anyway.
     package init(writtenIn playbook: Playbook, _ version: LanguageVersion) {
         func texts(_ node: Node) -> [[UInt8]] {
+            if TemplateFile(node) != nil { return [] }
             if let scalar = node.scalar { return scalar.text.contains("${{") ? [] : [Array(scalar.text.utf8)] }
             return (node.items ?? node.entries?.map(\.value) ?? []).flatMap(texts)
         }
@@ -36,6 +37,10 @@ package enum ShownValues: Sendable {
     ///   - hasOldValues: false for a recorded state, which has only stand-ins for them.
     ///   - redact: removes secrets, before one can be divided between lines.
     package func diff(of effect: Effect, hasOldValues: Bool = true, _ redact: (String) -> String) -> [String]? {
+        if let document = effect.contents.document {
+            let isHidden = document.isSecretOfKubernetes || Self.isSecretOfKubernetes(effect.change)
+            return document.lines(showingValues: showsAllNewValues && !isHidden, redact)
+        }
         guard !effect.contents.isSecret else { return nil }
         if showsAllNewValues, let keys = effect.contents.keys, keys.entries.contains(where: { $0.shown.new != nil }) {
             return keys.entries.prefix(ChangedKeys.mostShown).flatMap { entry in

@@ -24,8 +24,15 @@ struct AuthBootstrap: Action, SetsPasswords {
         etcd does not return passwords. If authentication is on, the step tries to log in with the declared \
         password, and sets the password only if that fails. If authentication is off, no login is possible, so the \
         step sets the passwords of existing users on every run. Setting a password ends that user's sessions. The \
-        step logs in with each password that it has set, if authentication is on by then. It fails if that login \
-        fails, as it does for a user that was created without a password.
+        step logs in with each password that it has set, if authentication is on by then.
+
+        With update-password: on-create, an existing user keeps its password, and that secret is not needed. Set it \
+        for the step, or for single users. The run that enables authentication always sets root's declared password.
+
+        etcd cannot give a password to a user that was created without one, and cannot take a password away. So the \
+        step fails if an existing user differs from its declaration in that way: in the plan if authentication is on, \
+        and otherwise just after it has enabled authentication. Delete the user with user-delete, or accept it with \
+        update-password: on-create. The check costs one failed login in etcd's log for each user without a password.
 
         The step enables authentication only after it has set root's password and confirmed that root holds the \
         role root. It then logs in as root, and later steps run as root. While authentication is off, the \
@@ -84,6 +91,8 @@ struct AuthBootstrap: Action, SetsPasswords {
     @Argument("The users, each with all their roles.") var users: [UserFields] = []
     @Argument("Enable authentication if it is off.") var enable = true
     @Argument("Delete the users and roles that are not declared.") var prune = false
+    @Argument("Whether existing users get their declared passwords, or only new ones.")
+    var updatePassword = PasswordUpdate.always
     @ArgumentGroup var override: LockoutOverride
 
     struct Outputs: OutputSet {
@@ -94,7 +103,7 @@ struct AuthBootstrap: Action, SetsPasswords {
     }
 
     var reads: [Subject] { [.auth, .keys(Array("/registry/".utf8), end: Array("/registry0".utf8))] }
-    var secretReferences: [SecretReference] { users.compactMap(\.password) }
+    var secretReferences: [SecretReference] { users.filter { !keepsLogin(of: $0) }.compactMap(\.password) }
 
     func validate() -> [FieldProblem] {
         var problems = [
@@ -110,7 +119,10 @@ struct AuthBootstrap: Action, SetsPasswords {
         // First, because a plan of a user who may not read users needs no passwords.
         var seen = try await AuthSeen.read(
             cluster, users: prune ? nil : await concernedUsers(cluster), permissionsOf: prune ? nil : roles.map(\.name))
-        try await seen.tryLogins(passwords(cluster), cluster)
+        try await seen.tryLogins(passwords(after: seen, cluster), cluster)
+        if seen.isOn { seen.ofOtherKind = try await usersOfOtherKind(seen, cluster) }
+        let changes = AuthDifference(declared: self, seen: seen).changes
+        try await cluster.expectCleanPasswords(in: changes)
         if seen.isOn || enable { try await seen.addKubernetes(cluster) }
         try await seen.addCertificateUsers(losing: AuthDifference(declared: self, seen: seen).changes, cluster)
         return seen
@@ -118,6 +130,7 @@ struct AuthBootstrap: Action, SetsPasswords {
 
     func predict(_ seen: AuthSeen) throws(StepFailure) -> Prediction<Outputs> {
         try expectRolesExist(seen)
+        try expectNone(ofOtherKind: seen.ofOtherKind)
         let difference = AuthDifference(declared: self, seen: seen)
         let changes = difference.changes
         var notes: [StepNote] = changes.filter(\.endsSessions).compactMap(\.subject).map {
@@ -129,7 +142,10 @@ struct AuthBootstrap: Action, SetsPasswords {
         if !seen.isOn { lockout.mayBeAPIServer = mayHaveCertificate }
         notes += try lockout.judge(changes)
         if changes.contains(.enable), rootPassword == nil { notes.append(Self.onlyCertificates) }
-        return Prediction(changes, seen, outputs: outputs(changes, seen), notes: notes)
+        var prediction = Prediction(changes, seen, outputs: outputs(changes, seen), notes: notes)
+        prediction.furtherSecrets = users.filter { keepsLogin(of: $0) && setsLogin(of: $0, seen) }.compactMap(
+            \.password)
+        return prediction
     }
 
     func act(
@@ -143,15 +159,17 @@ struct AuthBootstrap: Action, SetsPasswords {
                 try await performer.make(change, ownUser: seen.ownUser)
             }
         }
-        try await expectLogins(prediction.outputs, performer.reader)
+        if enable, !seen.isOn { try expectNone(ofOtherKind: try await usersOfOtherKind(seen, performer.reader)) }
+        try await expectLogins(prediction.outputs, seen, performer.reader)
         return prediction.outputs
     }
 
     /// Logs in with each password that the step has set.
-    private func expectLogins(_ outputs: Outputs, _ cluster: ClusterReader) async throws(StepFailure) {
+    private func expectLogins(_ outputs: Outputs, _ seen: AuthSeen, _ cluster: ClusterReader) async throws(StepFailure)
+    {
         let touched = Set((outputs.created ?? []) + (outputs.updated ?? []))
         guard outputs.enabled == true, !touched.isEmpty else { return }
-        let logins = try await passwords(cluster).filter { touched.contains("user \($0.user)") }
+        let logins = try await passwords(after: seen, cluster).filter { touched.contains("user \($0.user)") }
         _ = try await concurrently(logins, atMost: 4) { login async throws(StepFailure) in
             guard try await cluster.canLogIn(login.user, password: login.password) else {
                 throw .cannotLogIn(login.user)
@@ -176,11 +194,37 @@ struct AuthBootstrap: Action, SetsPasswords {
 
     private var rootPassword: SecretReference? { newPassword(of: rootName) }
 
+    /// Whether `update-password: on-create` applies to the user.
+    private func keepsLogin(of user: UserFields) -> Bool { (user.updatePassword ?? updatePassword) == .onCreate }
+
+    /// Whether the user must log in as declared after this step. Enabling authentication with a password of root that
+    /// nobody knows would lock everyone out.
+    func setsLogin(of user: UserFields, _ seen: AuthSeen) -> Bool {
+        let enablesAsRoot = user.name == rootName && user.password != nil && enable && !seen.isOn
+        return !keepsLogin(of: user) || seen.users[user.name] == nil || enablesAsRoot
+    }
+
+    /// The users that existed, and that have a password although they are declared without one, or the reverse.
+    private func usersOfOtherKind(_ seen: AuthSeen, _ cluster: ClusterReader) async throws(StepFailure) -> [String] {
+        let doubtful = users.filter { user in
+            seen.users[user.name] != nil && setsLogin(of: user, seen) && !seen.accepted.contains(user.name)
+        }
+        let answers = try await concurrently(doubtful, atMost: 4) { user async throws(StepFailure) in
+            try await cluster.takesPassword(user.name)
+        }
+        return zip(doubtful, answers).filter { user, takesPassword in takesPassword == user.noPassword }.map(\.0.name)
+    }
+
+    private func expectNone(ofOtherKind names: [String]) throws(StepFailure) {
+        guard names.isEmpty else { throw .cannotBeConverted(users.filter { names.contains($0.name) }) }
+    }
+
+    /// The passwords of the users whose logins the step is responsible for. It reads no others.
     private func passwords(
-        _ cluster: ClusterReader
+        after seen: AuthSeen, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [(user: String, password: String)] {
         var passwords: [(user: String, password: String)] = []
-        for user in users {
+        for user in users where setsLogin(of: user, seen) {
             guard let reference = user.password else { continue }
             passwords.append((user.name, try await cluster.password(reference, of: "user \(user.name)")))
         }
@@ -256,11 +300,32 @@ extension AuthChange {
 }
 
 extension StepFailure {
+    fileprivate static func cannotBeConverted(_ users: [UserFields]) -> StepFailure {
+        let facts = users.map { user in
+            user.noPassword
+                ? "user \(user.name) has a password, but is declared with no-password"
+                : "user \(user.name) was created without a password, but is declared with one"
+        }
+        let keeping = "set update-password: on-create to leave the user's login as it is"
+        // etcd does not delete root while authentication is on.
+        let deletion = users.contains { $0.name == rootName } ? "auth-disable and user-delete" : "user-delete"
+        return StepFailure(
+            .failed, facts.joined(separator: "; ") + "; etcd cannot convert a user",
+            help: "delete the user with \(deletion), so that this step creates it again, or \(keeping)",
+            restsOn: [.auth])
+    }
+
     fileprivate static func noSuchRole(_ role: String, _ user: String) -> StepFailure {
         StepFailure(
             .failed, "user \(user) should get role \(role), which is not declared and does not exist",
             help: "declare the role with its permissions")
     }
+}
+
+/// When `auth-bootstrap` sets the declared password of a user.
+enum PasswordUpdate: String, PlaybookEnum {
+    case always
+    case onCreate = "on-create"
 }
 
 /// One user of `auth-bootstrap`: its name, its authentication, and all its roles.
@@ -269,6 +334,7 @@ struct UserFields: ArgumentSet {
     @Argument("The password to log in with.") var password: SecretReference?
     @Argument("The user has no password and is identified by the common name of a client certificate.")
     var noPassword = false
+    @Argument("The same as update-password of the step, for this user.") var updatePassword: PasswordUpdate?
     @Argument("The roles of the user; all others are revoked.") var roles: [String] = []
 
     static let constraints: [FieldConstraint] = [.exactlyOne(["password", "no-password"])]
@@ -386,7 +452,8 @@ struct AuthDifference {
     // Existing passwords cannot be read, and cannot be tried while authentication is disabled.
     private func login(of user: UserFields, exists: Bool) -> [AuthChange] {
         guard exists else { return [.addUser(user.name, password: user.password)] }
-        guard let password = user.password, !seen.accepted.contains(user.name) else { return [] }
+        guard let password = user.password, declared.setsLogin(of: user, seen), !seen.accepted.contains(user.name)
+        else { return [] }
         return [.setPassword(user: user.name, password)]
     }
 

@@ -130,7 +130,10 @@ extension Performer {
     /// log in with the new one.
     func make(_ change: AuthChange, ownUser: String?) async throws(StepFailure) {
         var password: String?
-        if let reference = change.password { password = try await reader.password(reference, of: change.subject) }
+        if let reference = change.password {
+            try await reader.expectCleanEdges(of: reference)
+            password = try await reader.password(reference, of: change.subject)
+        }
         let member = password == nil ? nil : try await reader.memberForPasswords()
         try await perform(change.effect) { client in
             try await client.pinned(to: member) { try await change.make(with: $0, password: password) }
@@ -163,6 +166,11 @@ extension Performer {
 }
 
 extension ClusterReader {
+    /// Throws if one of these changes would set a password with a stray character, so that the plan already fails.
+    func expectCleanPasswords(in changes: [AuthChange]) async throws(StepFailure) {
+        for reference in changes.compactMap(\.password) { try await expectCleanEdges(of: reference) }
+    }
+
     /// The password behind a reference. It is never empty, because etcd rejects logins with an empty password.
     func password(_ reference: SecretReference, of user: String?) async throws(StepFailure) -> String {
         // Such a plan tries no login, and needs no secret. It only tells references apart.

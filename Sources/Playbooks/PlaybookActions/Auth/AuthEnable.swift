@@ -57,6 +57,7 @@ struct AuthEnable: Action, SetsPasswords {
         guard try await !cluster.authIsOn() else { return AuthSeen(isOn: true) }
         var seen = try await AuthSeen.read(cluster, permissionsOf: [])
         try await seen.addKubernetes(cluster)
+        try await cluster.expectCleanPasswords(in: changes(seen))
         return seen
     }
 

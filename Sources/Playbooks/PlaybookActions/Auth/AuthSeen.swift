@@ -24,6 +24,8 @@ struct AuthSeen: Sendable {
     var accepted: Set<String> = []
     /// The administrators that the step would demote, and of whom etcd says that they have no password.
     var certificateUsers: Set<String> = []
+    /// The declared users that exist, and of whom etcd says that they log in otherwise than declared.
+    var ofOtherKind: [String] = []
     /// Whether an API server of Kubernetes uses the cluster; false if that was not asked.
     var servesKubernetes = false
     /// The keys that it must be able to write.
@@ -91,6 +93,10 @@ extension Prediction {
     /// The prediction of a step that makes these changes.
     init(_ changes: [AuthChange], _ seen: AuthSeen, outputs: Outputs, notes: [StepNote] = []) {
         let rules = seen.rules
+        var notes = notes
+        for case .deleteUser(let user) in changes where seen.users[user]?.contains(rootName) == true {
+            notes.append("the deleted user \(user) has the role root")
+        }
         self.init(
             effects: changes.map { $0.effect(on: rules) }, outputs: outputs, notes: notes,
             edits: ModelEdits(changes.map { .access($0) }))

@@ -85,6 +85,7 @@ struct RotatePassword: Action, SetsPasswords {
             if try await cluster.canLogIn(user, password: old) { seen.withCurrent.append(user) }
             if try await cluster.canLogIn(user, password: new) { seen.withNew.append(user) }
         }
+        if seen.withNew.isEmpty { try await cluster.expectCleanEdges(of: password) }
         return seen
     }
 

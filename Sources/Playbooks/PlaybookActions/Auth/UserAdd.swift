@@ -1,4 +1,5 @@
 import ClusterObservation
+import ClusterReading
 import EtcdClient
 import PlaybookEngine
 import PlaybookLanguage
@@ -47,6 +48,12 @@ struct UserAdd: AuthEdit {
     }
 
     var usersInQuestion: [String]? { [user] }
+
+    func observe(_ cluster: ClusterReader) async throws(StepFailure) -> AuthSeen {
+        let seen = try await usersAndRoles(cluster)
+        try await cluster.expectCleanPasswords(in: changes(seen))
+        return seen
+    }
 
     func changes(_ seen: AuthSeen) -> [AuthChange] {
         seen.users[user] == nil ? [.addUser(user, password: password)] : []

@@ -42,6 +42,7 @@ struct UserPasswd: AuthEdit, SetsPasswords {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> AuthSeen {
         var seen = try await usersAndRoles(cluster)
         try await seen.tryLogins([(user, try await cluster.password(password, of: "user \(user)"))], cluster)
+        if !seen.accepted.contains(user) { try await cluster.expectCleanEdges(of: password) }
         return seen
     }
 

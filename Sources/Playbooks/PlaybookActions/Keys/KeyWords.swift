@@ -73,6 +73,25 @@ extension Effect {
             before: found.map { KeyWords.adding(lease: $0.lease, to: "a hidden value") },
             after: KeyWords.adding(lease: written.lease, to: "a value with a secret"), contents: contents)
     }
+
+    /// The same write with the paths that it changes, if its value is a JSON document.
+    func namingPaths(of content: KeyContent?, replacing found: KeyValue?) -> Effect {
+        guard let content, content.isDocument else { return self }
+        var effect = self
+        effect.contents.document = content.change(from: found.map(DocumentChange.OldValue.init) ?? .absent)
+        if !content.missingSecrets.isEmpty, effect.contents.document?.mayBeEqual != false, found != nil {
+            effect.certainty = .may("it cannot be compared without its secret")
+        }
+        return effect
+    }
+}
+
+extension DocumentChange.OldValue {
+    /// A recorded state fills its values with a byte that no text has, and the model has a stand-in for some.
+    fileprivate init(_ found: KeyValue) {
+        let isFilled = !found.value.isEmpty && found.value.allSatisfy { $0 >= 0xFE }
+        self = isFilled || found.value == StandIn.value ? .unknown : .bytes(found.value)
+    }
 }
 
 extension KeyValue {

@@ -37,6 +37,8 @@ struct PairWriter: Sendable {
     var comparesLeases = false
     /// The keys whose values have secrets.
     var secretKeys: Set<[UInt8]> = []
+    /// The values whose paths a plan names, by their keys.
+    var documents: [[UInt8]: KeyContent] = [:]
 
     /// What becomes of the lease that a key has in its source.
     enum LeaseRule: Sendable {
@@ -161,7 +163,7 @@ struct PairWriter: Sendable {
             notes.append(
                 "not written again: \(KeyWords.count(seen.changedSince)) that changed after this step wrote them")
         }
-        let effects = effect(of: seen).map { [$0] } ?? seen.writes?.map(effect) ?? []
+        let effects = effect(of: seen).map { [$0] } ?? seen.writes?.map(effectWithPaths) ?? []
         var prediction = Prediction(
             effects: effects, outputs: outputs, notes: notes.asNotes, edits: seen.edits)
         (prediction.source, prediction.keepsOtherValues) = (seen.whole.digest, kept > 0)
@@ -323,6 +325,10 @@ struct PairWriter: Sendable {
     private func written(_ pair: KeyFile.Pair) -> KeyValue {
         let written = KeyValue(key: pair.key, value: pair.value, lease: pair.lease)
         return secretKeys.contains(pair.key) ? written.withoutSecret : written
+    }
+
+    private func effectWithPaths(_ write: ImportWrite) -> Effect {
+        effect(write).namingPaths(of: documents[write.pair.key], replacing: write.found)
     }
 
     private func effect(_ write: ImportWrite) -> Effect {

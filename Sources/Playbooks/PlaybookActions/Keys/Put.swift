@@ -149,8 +149,9 @@ struct Put: Action, ReadsKeys, ReadsAhead, AcceptsStandIns, Batching {
         outputs.changed = true
         outputs.version = (found?.version ?? 0) &+ 1
         guard !fields.hasSecret else {
+            let effect = Effect.secretWrite(Effect.onlyWriteID, of: written, replacing: found)
             return Prediction(
-                effects: [.secretWrite(Effect.onlyWriteID, of: written, replacing: found)], outputs: outputs,
+                effects: [effect.namingPaths(of: fields.value, replacing: found)], outputs: outputs,
                 edits: ModelEdits([.put(written.withoutSecret, replacing: found)]))
         }
         let words = KeyWords.change(from: found, to: written)
@@ -159,7 +160,8 @@ struct Put: Action, ReadsKeys, ReadsAhead, AcceptsStandIns, Batching {
                 Effect(
                     Effect.onlyWriteID, .key(key), before: words.before, after: words.after,
                     value: ValueDigest(of: written.value),
-                    contents: .init(replacing: found, with: written.value, lease: written.lease))
+                    contents: .init(replacing: found, with: written.value, lease: written.lease)
+                ).namingPaths(of: fields.value, replacing: found)
             ], outputs: outputs, edits: ModelEdits([.put(written, replacing: found)]))
     }
 

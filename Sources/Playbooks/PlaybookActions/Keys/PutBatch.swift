@@ -33,9 +33,12 @@ struct PutBatch: Action, ReadsKeys {
         guard puts.allSatisfy({ $0.onlyIf == puts.first?.onlyIf }) else { throw .otherConditions }
         // A transaction cannot write a key twice.
         var (order, requests) = ([[UInt8]](), [[UInt8]: PutRequest]())
-        for request in puts.map(\.fields.request) {
+        var documents: [[UInt8]: KeyContent] = [:]
+        for fields in puts.map(\.fields) {
+            let request = fields.request
             if requests[request.key] == nil { order.append(request.key) } else if keepsExisting { continue }
             requests[request.key] = request
+            documents[request.key] = fields.value?.isDocument == true ? fields.value : nil
         }
         if let lock = cluster.lockKey, requests[lock] != nil { throw .ownLock("\(KeyText(lock))") }
         try await cluster.expectLeases(requests.values.lazy.map(\.lease))
@@ -50,6 +53,7 @@ struct PutBatch: Action, ReadsKeys {
             return PairWriter.Whole(digest: ValueDigest(ofPairs: pairs, withoutValuesOf: secretKeys))
         }
         writer.secretKeys = secretKeys
+        writer.documents = documents
         writer.comparesLeases = true
         return Observation(writer: writer, pairs: try await writer.observe(cluster))
     }

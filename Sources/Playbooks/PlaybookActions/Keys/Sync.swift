@@ -126,7 +126,8 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
 
     /// - Parameter missing: the leases of the file that this cluster does not have.
     private func changes(missing: Set<Int64>, _ cluster: ClusterReader) async throws(StepFailure) -> SyncChanges {
-        var changes = SyncChanges(below: prefix.bytes, showsValues: cluster.showsValues, hiding: keys?.secretKeys ?? [])
+        var changes = SyncChanges(below: prefix.bytes, showsValues: cluster.showsValues, hiding: keys?.hiddenKeys ?? [])
+        changes.documents = keys?.documents ?? [:]
         let unhashed = secretValues.keys
         changes.unhashedKeys = unhashed
         var edits = cluster.edits
@@ -227,11 +228,11 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
             renaming: MirrorRenaming(from: [], to: []), leavingOut: cluster.lockKey)
         (comparison.comparable, comparison.changedKeys) = (cluster.comparable, cluster.changedKeys)
         comparison.leases = CopiedLeases(missing: missing, makesPermanent: missingLease == .permanent)
-        comparison.secretKeys = keys?.secretKeys ?? []
-        if cluster.isRecorded, !comparison.secretKeys.isEmpty {
+        comparison.secretKeys = keys?.hiddenKeys ?? []
+        if cluster.isRecorded, let secrets = keys?.secretKeys, !secrets.isEmpty {
             // Such a plan has not read the secrets, so it takes a key that exists for unchanged, as it does a password.
             cluster.assumePasswords()
-            comparison.comparable = { [secrets = comparison.secretKeys] found, value in
+            comparison.comparable = { found, value in
                 secrets.contains(found.key)
                     ? KeyValue(key: found.key, value: value) : cluster.comparable(found, with: value)
             }

@@ -23,6 +23,8 @@ struct SyncChanges: Sendable {
     private let secretKeys: Set<[UInt8]>
     /// Those of them with named secrets, which no digest has either.
     var unhashedKeys: Set<[UInt8]> = []
+    /// The values whose paths a plan names, by their keys.
+    var documents: [[UInt8]: KeyContent] = [:]
     var decrypted = DecryptedKeys.listed([])
     /// The leases of the file that the cluster does not have, and what the step does with their keys.
     var missingLeases: Set<Int64> = []
@@ -69,7 +71,7 @@ struct SyncChanges: Sendable {
 
     /// One effect for each change; if there are too many, one for all writes and one for all deletions.
     func effects(in range: KeyRange) -> [Effect] {
-        if let writes { return writes.map(effect) }
+        if let writes { return writes.map { effect($0).namingPaths(of: documents[$0.key], replacing: $0.found) } }
         var effects: [Effect] = []
         if difference.writes > 0 {
             var written = difference.written

@@ -6,7 +6,8 @@ import YAMLSyntax
 /// A key that `sync` takes from the playbook.
 struct SyncedKey: ArgumentSet {
     @Argument("The complete key, which must be under the prefix.") var key: KeyArgument<ByteText>
-    @Argument("Its value. One from a file counts as a secret, and is never shown.") var value: Content
+    @Argument("Its value. One from a file or a template counts as a secret. Of a JSON template, plans show the paths.")
+    var value: Content
 
     /// A value, and whether it was read from a file.
     struct Content: ArgumentValue {
@@ -14,7 +15,9 @@ struct SyncedKey: ArgumentSet {
         var isFromFile = false
 
         var bytes: [UInt8] { content.bytesOrStandIn }
+        /// Whether a plan without the cluster does not read it.
         var isSecret: Bool { isFromFile || content.hasSecret }
+        var isHidden: Bool { isSecret || content.isTemplate }
 
         static var shape: ArgumentShape { KeyContent.shape }
         static var placeholder: Content { Content(content: .placeholder) }
@@ -28,8 +31,8 @@ struct SyncedKey: ArgumentSet {
                     Content(content: KeyContent(StandIn.value), isFromFile: true)
                 }
             }
-            guard let bytes = ByteText.read(node, by: reader)?.bytes else { return nil }
-            guard bytes.isEmpty else { return Content(content: KeyContent(bytes), isFromFile: true) }
+            guard let content = KeyContent.read(node, by: reader) else { return nil }
+            guard content.bytes?.isEmpty == true else { return Content(content: content, isFromFile: true) }
             // A secret manager that has failed leaves an empty file.
             reader.report(
                 Diagnostic(
@@ -42,7 +45,15 @@ struct SyncedKey: ArgumentSet {
 
 extension [SyncedKey] {
     /// The keys whose old and new values no report shows.
+    var hiddenKeys: Set<[UInt8]> { Set(filter(\.value.isHidden).map(\.key.bytes)) }
+
+    /// Those of them whose values a plan without the cluster does not know.
     var secretKeys: Set<[UInt8]> { Set(filter(\.value.isSecret).map(\.key.bytes)) }
+
+    /// The values whose paths a plan names, by their keys.
+    var documents: [[UInt8]: KeyContent] {
+        Dictionary(filter(\.value.content.isDocument).map { ($0.key.bytes, $0.value.content) }) { first, _ in first }
+    }
 
     /// What is wrong with the argument `keys` of a step with this prefix.
     func problems(below prefix: [UInt8]) -> [FieldProblem] {

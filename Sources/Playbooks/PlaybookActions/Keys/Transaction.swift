@@ -80,22 +80,14 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
         var steps: [TransactionStep]
     }
 
-    /// Servers can be started with higher limits, so this is only a warning.
     func validate() -> [FieldProblem] {
         let txn = fields.txn
-        let operations = max(txn.then.count, txn.else.count)
+        let operations = max(txn.if.count, txn.then.count, txn.else.count)
         let bytes = txn.writes().reduce(0) { bytes, write in
             guard case .put(let request) = write.operation else { return bytes }
             return bytes + request.key.count + request.value.count
         }
-        let isTooLarge = bytes > 3 << 19
-        guard operations > 128 || isTooLarge else { return [] }
-        let size = isTooLarge ? "writes \(ByteSize(Int64(bytes)))" : "has \(operations) operations"
-        return [
-            FieldProblem(
-                nil, "the transaction \(size), and by default servers accept \(isTooLarge ? "1.5MiB" : "128")",
-                help: "to write many keys, use import", code: .largeRequest)
-        ]
+        return [RequestLimits.problem(operations: operations, bytes: bytes)].compactMap(\.self)
     }
 
     var faultOccasions: Set<FaultOccasion> {
@@ -123,7 +115,10 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
             _ = try await cluster.secret(reference)
         }
         let txn = fields.txn
-        let response = try await cluster.evaluate(txn.probe, over: txn.ranges)
+        let response: TxnResponse
+        do throws(StepFailure) { response = try await cluster.evaluate(txn.probe, over: txn.ranges) } catch {
+            throw error.code == .tooManyOperations ? .tooManyOperations(error) : error
+        }
         let steps = txn.steps(response).map { step in
             guard case .put(let request) = step.operation, case .read(let pairs, let count) = step.answer else {
                 return step
@@ -140,15 +135,19 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
         var (effects, edits) = ([Effect](), [ModelEdits.Edit]())
         var wake = TransactionWake()
         let secretKeys = fields.writtenSecrets.keys
+        let values = fields.values()
         for step in seen.steps {
-            guard let effect = try Self.effect(of: step, at: seen.revision, behind: &wake) else { continue }
-            if case .put(let written, let found)? = step.edit, secretKeys.contains(written.key) {
-                effects.append(.secretWrite(step.path, of: written, replacing: found))
-                edits.append(.put(written.withoutSecret, replacing: found))
-                continue
+            guard var effect = try Self.effect(of: step, at: seen.revision, behind: &wake) else { continue }
+            var edit = step.edit
+            if case .put(let written, let found)? = edit {
+                if secretKeys.contains(written.key) {
+                    effect = .secretWrite(step.path, of: written, replacing: found)
+                    edit = .put(written.withoutSecret, replacing: found)
+                }
+                effect = effect.namingPaths(of: values[step.path], replacing: found)
             }
             effects.append(effect)
-            edits += step.edit.map { [$0] } ?? []
+            edits += edit.map { [$0] } ?? []
         }
         var outputs = Outputs()
         outputs.succeeded = seen.succeeded
@@ -283,6 +282,13 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
 }
 
 extension StepFailure {
+    fileprivate static func tooManyOperations(_ rejection: StepFailure) -> StepFailure {
+        var failure = rejection
+        failure.message += "; the members accept as many as their --max-txn-ops, which is 128 by default"
+        failure.help = "split the transaction, or write many keys with import or sync"
+        return failure
+    }
+
     fileprivate static func nothingToKeep(_ request: PutRequest, _ path: String) -> StepFailure {
         StepFailure(
             .failed, "\(path): \(KeyText(request.key)) does not exist, so there is no value or lease to keep",
@@ -314,8 +320,23 @@ struct TransactionFields: ArgumentSet {
 
     /// The same for the values that it compares keys with.
     var comparedSecrets: [SecretValue] {
-        let own = (self.if ?? []).compactMap { SecretValue($0.value?.relation?.1, of: $0.range.range.key) }
+        let own = (self.if ?? []).compactMap {
+            SecretValue($0.value?.relation?.1, of: $0.range.range.key, isWritten: false)
+        }
         return own + operations.flatMap { $0.txn?.comparedSecrets ?? [] }
+    }
+
+    /// The values of its puts, by the paths of these operations.
+    func values(below path: String = "") -> [String: KeyContent] {
+        var values: [String: KeyContent] = [:]
+        for (branch, operations) in [("then", then ?? []), ("else", self.else ?? [])] {
+            for (index, operation) in operations.enumerated() {
+                let own = "\(path)\(branch)[\(index)]"
+                values[own] = operation.put?.value
+                values.merge(operation.txn?.values(below: own + ".") ?? [:]) { first, _ in first }
+            }
+        }
+        return values
     }
 
     private var operations: [OperationFields] { (then ?? []) + (self.else ?? []) }

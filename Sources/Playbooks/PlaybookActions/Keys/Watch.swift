@@ -60,8 +60,7 @@ struct Watch: Action {
         var printed: Value { .string("") }
 
         static func read(_ node: Node, by reader: ArgumentReader) -> AwaitedValue? {
-            if node["env"] != nil { return KeyContent.read(node, by: reader).map(AwaitedValue.init) }
-            return ByteText.read(node, by: reader).map { AwaitedValue(content: KeyContent($0.bytes)) }
+            KeyContent.read(node, allowsNamedSecrets: false, by: reader).map(AwaitedValue.init)
         }
     }
 
@@ -77,7 +76,9 @@ struct Watch: Action {
         @Output("The value that was written; empty for a deletion.") var value: ByteText?
     }
 
-    var secretValues: [SecretValue] { SecretValue(value?.content, of: range.range.key).map { [$0] } ?? [] }
+    var secretValues: [SecretValue] {
+        SecretValue(value?.content, of: range.range.key, isWritten: false).map { [$0] } ?? []
+    }
 
     func validate() -> [FieldProblem] {
         guard value != nil, event == .delete else { return [] }

@@ -141,7 +141,11 @@ struct OldBackupArguments: ArgumentSet {
         -> KeyFileSource
     {
         var layers: [KeyFileSource] = []
-        for name in names { layers.append(try await KeyFileSource(name, try await reader(of: name, cluster))) }
+        for name in names {
+            var layer = try await KeyFileSource(name, try await reader(of: name, cluster))
+            layer.declaredSecrets = cluster.declaredSecrets
+            layers.append(layer)
+        }
         var source =
             layers.count == 1
             ? layers[0] : try await KeyFileSource(layers: layers, name: names.joined(separator: " + "))

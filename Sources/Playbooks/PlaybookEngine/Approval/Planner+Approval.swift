@@ -139,7 +139,9 @@ extension Planner {
 
     func review() async -> SavedPlan.Review {
         var review = SavedPlan.Review()
-        review.revision = max(view?.revision ?? 0, 1)
+        // Members may deny their status to a user without the role root. Every key was read at this revision or later.
+        let ofStatus = view.flatMap { $0.revision > 0 ? $0.revision : nil }
+        review.revision = ofStatus ?? configuration.log.oldestRevision ?? 1
         review.steps = planned.map { planned in
             var step = planned.review
             step.effects += planned.record.effects.dropFirst(step.effects.count).map { _ in .init() }

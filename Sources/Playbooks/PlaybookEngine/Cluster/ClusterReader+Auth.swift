@@ -149,12 +149,26 @@ extension ClusterReader {
 
     /// Whether etcd says that a user has no password. Only the error of a login shows that, while authentication is on.
     package func hasNoPassword(_ name: String) async throws(StepFailure) -> Bool {
-        guard !isRecorded else { return false }
+        try await takesPassword(name) == false
+    }
+
+    /// Whether a user that exists can have a password, which etcd decides when it creates the user; nil if it does not
+    /// say. It says so only while authentication is on.
+    package func takesPassword(_ name: String) async throws(StepFailure) -> Bool? {
+        for case .addUser(name, let password) in (changedAccess?.access ?? []).reversed() { return password != nil }
+        guard !isRecorded else { return nil }
         do { _ = try await client.authenticate(name: name, password: "probe-\(UInt64.random(in: 0 ... .max))") } catch {
-            guard [.authFailed, .authNotEnabled].contains(error.code) else { throw StepFailure(reading: error) }
-            return error.message.contains("no password user")
+            guard error.code != .authNotEnabled else { return nil }
+            guard error.code == .authFailed else { throw StepFailure(reading: error) }
+            return !error.message.contains("no password user")
         }
-        return false
+        return nil
+    }
+
+    /// Throws if a secret cannot be set as a password. One that is missing is reported elsewhere.
+    package func expectCleanEdges(of reference: SecretReference) async throws(StepFailure) {
+        guard !isRecorded, let secret = try? await secret(reference) else { return }
+        try secret.expectCleanEdges(from: reference)
     }
 
     /// The cluster, for a change of users or roles. A series of such changes shares one observation for a second: they
@@ -204,6 +218,14 @@ extension ClusterReader {
     package func secret(_ reference: SecretReference) async throws(StepFailure) -> Secret {
         try expectLive(for: "secrets")
         return try await context.run.host.secrets.resolve(reference)
+    }
+}
+
+extension EtcdClient {
+    /// The user whose password etcd has accepted, or else the common name of the certificate that the client presents.
+    func provenUser() async -> String? {
+        if hasToken { return await username() }
+        return endpoints.contains(where: \.usesTLS) ? certificateFile.flatMap(ClusterObserver.commonName) : nil
     }
 }
 

@@ -16,7 +16,7 @@ extension Planner {
         var outputs = possible.isEmpty ? knownOutputs(of: ready, action) : [:]
         let followsChanges = changes.touched.step(touching: action.reads(in: view)) != nil
         (planned.record.status, planned.record.doubt) = (doubt == nil ? .planned : .may, doubt)
-        planned.record.notes = notes(around: step) + ready.notes
+        planned.record.notes = notes(around: step) + ready.notes + action.secretValues.warnings
         let further = doubt == nil ? [] : effectsAfterUnknownStep(of: ready, besides: ready.effects + possible)
         planned.record.changed = (ready.effects + possible + further).contains { $0.change.facts.kind != .file }
         // This looks at all arguments, and a batch has as many of them as it has effects.
@@ -102,14 +102,18 @@ extension Planner {
 
     /// A plan that shows only new values must not show those that a step copies from the cluster or from a backup, nor a
     /// value from a file, which may be a password. Files of keys are configuration, unless they are encrypted.
-    private func shownValues(of step: PlaybookStep, asked shown: ShownValues) -> ShownValues {
+    ///
+    /// A template counts as such a file, except for the paths of a JSON document, which have no secrets.
+    private func shownValues(of effect: Effect, in step: PlaybookStep, asked shown: ShownValues) -> ShownValues {
         guard case .new = shown, let action = configuration.catalog.action(named: step.action) else { return shown }
-        let readsValueFile = step.arguments.namesAFile && !(action is any ReadsFiles.Type)
+        if effect.contents.document != nil { return step.copiesValueOfKey ? .none : shown }
+        let readsValueFile =
+            (step.arguments.namesAFile || step.arguments.hasTemplate) && !(action is any ReadsFiles.Type)
         return action.has(.writesGivenValues) && !step.copiesValueOfKey && !readsValueFile ? shown : .none
     }
 
     private func diff(of effect: Effect, in step: PlaybookStep, showing shown: ShownValues) -> [String]? {
-        let lines = shownValues(of: step, asked: shown)
+        let lines = shownValues(of: effect, in: step, asked: shown)
             .diff(of: effect, hasOldValues: configuration.cluster.recorded == nil, configuration.host.redact)
         return model.hasNewIDs ? lines?.map(StandIn.shown) : lines
     }

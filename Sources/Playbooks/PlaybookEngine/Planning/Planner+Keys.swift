@@ -27,6 +27,9 @@ extension Planner {
         }
         guard !configuration.reporting.shownValues.showsAllNewValues else { return }
         let hidesValue = zip(effects, planned.record.effects).contains { effect, record in
+            if let document = effect.contents.document {
+                return document.entries.contains { $0.value ?? "***" != "***" }
+            }
             guard !effect.contents.isSecret else { return false }
             return effect.contents.old != nil || effect.contents.new != nil && record.diff == nil
                 || effect.contents.keys?.entries.first?.shown.new != nil

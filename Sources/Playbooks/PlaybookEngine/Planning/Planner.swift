@@ -238,7 +238,9 @@ package struct Planner: PlaybookWalk {
             planned.unknown.reach = error.lacksCluster ? bound.flatMap(reachInRecordedState) : nil
             if error.lacksCluster, let bound { await addIntent(of: bound, to: &planned) }
         }
-        if let bound { planned.record.notes += composedSecrets(of: bound, step) }
+        if let references = planned.action?.secretReferences ?? bound?.secretReferences {
+            planned.record.notes += composedSecrets(among: references, step)
+        }
         if waitsForOthers(step) { external.waitedFor = step.title }
         letOthersAct(during: planned)
         // If a retry succeeds, another client has changed something.
@@ -377,9 +379,9 @@ package struct Planner: PlaybookWalk {
     func notes(around step: PlaybookStep) -> [StepNote] { question(before: step) + keptAlive(during: step) }
 
     /// The secrets of a step that the playbook does not spell out, as a note.
-    private func composedSecrets(of action: any Action, _ step: PlaybookStep) -> [StepNote] {
+    private func composedSecrets(among own: [SecretReference], _ step: PlaybookStep) -> [StepNote] {
         guard !configuration.reporting.composedSecrets.isEmpty else { return [] }
-        let references = action.secretReferences + [scope.login(of: step)?.value?.password].compactMap(\.self)
+        let references = own + [scope.login(of: step)?.value?.password].compactMap(\.self)
         var seen: Set<SecretReference> = []
         let names = references.filter {
             configuration.reporting.composedSecrets.contains($0) && seen.insert($0).inserted

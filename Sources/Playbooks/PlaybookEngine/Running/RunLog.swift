@@ -18,6 +18,7 @@ package final class RunLog: Sendable {
         var stoppedMembers: Set<UInt64> = []
         var lowestMargin: QuorumMargin?
         var newestRevision: Int64?
+        var oldestRevision: Int64?
         var links: MeasuredLinks?
         var valueFiles: Set<String> = []
         var restingSince: ContinuousClock.Instant?
@@ -150,7 +151,15 @@ package final class RunLog: Sendable {
     /// The newest revision of the cluster that the run knows; nil before its first read.
     var newestRevision: Int64? { state.withLock { $0.newestRevision } }
 
-    func see(revision: Int64) { state.withLock { $0.newestRevision = max($0.newestRevision ?? 0, revision) } }
+    /// The revision of the earliest response to a read; nil if there was none.
+    var oldestRevision: Int64? { state.withLock { $0.oldestRevision } }
+
+    func see(revision: Int64) {
+        state.withLock { state in
+            state.newestRevision = max(state.newestRevision ?? 0, revision)
+            if revision > 0 { state.oldestRevision = min(state.oldestRevision ?? revision, revision) }
+        }
+    }
 
     /// Since when the leader has led, as far as the observations of this process show.
     var leadership: LeaderStability { state.withLock { $0.leadership } }

@@ -72,6 +72,8 @@ package struct Runner: PlaybookWalk {
 
     /// Runs the plan. Never throws: the record has the verdict.
     package static func run(_ plan: Plan, _ setting: RunSetting) async -> RunRecord {
+        var setting = setting
+        setting.reporting.origin.person.etcdUser = await setting.client?.provenUser()
         var runner = Runner(plan, RunConfiguration(setting))
         return await runner.run()
     }
@@ -108,6 +110,7 @@ package struct Runner: PlaybookWalk {
         let changed = await ChangedSources(left, configuration)
         if plan.failure == nil { plan.failure = await changed.objection(configuration) }
         var setting = setting
+        setting.reporting.origin.person.etcdUser = await setting.client?.provenUser()
         if plan.failure == nil { setting.reporting.warnings += changed.differences.asNotes }
         runner = Runner(plan, RunConfiguration(setting))
         runner.leading = LeadingSnapshots(left.steps)

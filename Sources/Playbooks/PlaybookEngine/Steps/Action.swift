@@ -146,6 +146,8 @@ package struct Prediction<Outputs: OutputSet>: Sendable {
     package var sourceCluster: ClusterSettings?
     /// Whether the step leaves a key alone although the key does not have the value that the step would write.
     package var keepsOtherValues = false
+    /// The secrets that these effects need, besides those that the action always does.
+    package var furtherSecrets: [SecretReference] = []
 
     package init(
         effects: [Effect] = [], outputs: Outputs = Outputs(), notes: [StepNote] = [], edits: ModelEdits = .unknown,

@@ -183,7 +183,7 @@ struct ActionPlan<A: Action>: PlannedAction {
     var source: ValueDigest? { sourceFiles.isEmpty ? nil : prediction.source }
     var content: ValueDigest? { prediction.source }
     var sourceFiles: [String] { action.filesRead }
-    var secretReferences: [SecretReference] { action.secretReferences }
+    var secretReferences: [SecretReference] { action.secretReferences + prediction.furtherSecrets }
     var secretKeys: Set<[UInt8]> { action.secretValues.keys }
     var faultOccasions: Set<FaultOccasion> { (action as? any ReadsKeys)?.faultOccasions ?? [] }
 

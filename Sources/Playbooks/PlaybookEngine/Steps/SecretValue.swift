@@ -6,12 +6,43 @@ import PlaybookRecord
 package struct SecretValue: Sendable {
     package var key: [UInt8]
     package var content: KeyContent
+    /// False if the step only compares the key with it.
+    let isWritten: Bool
 
     /// Nil if the value has no secret.
-    package init?(_ content: KeyContent?, of key: [UInt8]) {
+    package init?(_ content: KeyContent?, of key: [UInt8], isWritten: Bool = true) {
         guard let content, content.hasSecret else { return nil }
         self.key = key
         self.content = content
+        self.isWritten = isWritten
+    }
+
+    /// Reads its secrets, and puts the value together.
+    ///
+    /// A pull request has no production secrets. So a plan that is not run does without those of a JSON document, whose
+    /// other paths it can still compare.
+    fileprivate func reveal(in context: StepContext) async throws(StepFailure) {
+        let mayLackSecrets = isWritten && content.isDocument && context.run.reporting.isOnlyPlanned
+        var secrets: [[UInt8]?] = []
+        var missing: [String] = []
+        for reference in content.secretReferences {
+            let secret: Secret
+            do throws(StepFailure) { secret = try await context.run.host.secrets.resolve(reference) } catch {
+                guard mayLackSecrets, error.kind == .configuration else { throw error }
+                secrets.append(nil)
+                missing.append(error.message)
+                continue
+            }
+            if isWritten { try secret.expectCleanEdges(from: reference) }
+            secrets.append(secret.reveal())
+        }
+        guard missing.isEmpty else { return content.reveal(only: secrets, missing: missing) }
+        do throws(UnreadableContent) { try content.reveal(secrets.compactMap(\.self)) } catch {
+            let names = content.secretReferences.map(\.description).joined(separator: " and ")
+            throw StepFailure(
+                .configuration, "the value of \(KeyText(key)) cannot be made from \(names): \(error.reason)",
+                help: "check what the secret contains")
+        }
     }
 }
 
@@ -20,28 +51,40 @@ extension [SecretValue] {
     package var keys: Set<[UInt8]> { Set(map(\.key)) }
 
     package var references: [SecretReference] { flatMap(\.content.secretReferences) }
+
+    /// What a plan says about the secrets that it has done without.
+    var warnings: [StepNote] {
+        Set(flatMap(\.content.missingSecrets)).sorted().map { StepNote.warning("\($0); the run needs this secret") }
+    }
 }
 
 extension KeyContent {
     /// The bytes; a stand-in where no secret is read, which is in checks and in a plan without the cluster.
-    package var bytesOrStandIn: [UInt8] { bytes ?? StandIn.value }
+    ///
+    /// The stand-in for a missing secret is another one, so that it is never taken for the value that a key has.
+    package var bytesOrStandIn: [UInt8] { bytes ?? (missingSecrets.isEmpty ? StandIn.value : StandIn.value + [0]) }
+}
+
+extension Secret {
+    /// Throws if it must not be written, because a paste or a shell has left something at its edge that no plan shows.
+    func expectCleanEdges(from reference: SecretReference) throws(StepFailure) {
+        guard let strayEdge else { return }
+        throw StepFailure(
+            .configuration, "the secret from \(reference) \(strayEdge), which would be written as a part of it",
+            help: "remove that character from the secret")
+    }
+}
+
+extension ClusterReader {
+    /// The secrets that the playbook of the step has named.
+    package var declaredSecrets: DeclaredSecrets { context.scope.declaredSecrets }
 }
 
 extension Action {
     /// Reads the secrets in its values. The engine calls it before the action observes or settles anything.
     func revealSecrets(in context: StepContext) async throws(StepFailure) {
         for value in secretValues where value.content.bytes == nil && context.plan?.recorded == nil {
-            let references = value.content.secretReferences
-            var secrets: [[UInt8]] = []
-            for reference in references {
-                secrets.append(try await context.run.host.secrets.resolve(reference).reveal())
-            }
-            do throws(UnreadableContent) { try value.content.reveal(secrets) } catch {
-                let names = references.map(\.description).joined(separator: " and ")
-                throw StepFailure(
-                    .configuration, "the value of \(KeyText(value.key)) cannot be made from \(names): \(error.reason)",
-                    help: "check what the secret contains")
-            }
+            try await value.reveal(in: context)
         }
     }
 }

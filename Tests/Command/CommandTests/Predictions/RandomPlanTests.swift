@@ -61,6 +61,25 @@ extension Command {
             ended.expect(0, "scenes, 0 failed")
         }
 
+        @Test("Templates, users that cannot be converted, playbooks for contexts, and the history of a key")
+        func teams() async throws {
+            let suites = "\(DocumentedPage.root)/Tests/Suites"
+            let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
+            let script = "python3 -B '\(suites)/Plans/teams.py' \"$ETCD_PLAYBOOK\""
+            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(540))
+            ended.expect(0, "scenes, 0 failed")
+        }
+
+        @Test("A plan names each added or changed path of a JSON document, and shows no old or new password")
+        func documents() async throws {
+            let suites = "\(DocumentedPage.root)/Tests/Suites"
+            let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
+            let seeds = Repetitions.first(15, of: 0..<150).count
+            let script = "python3 -B '\(suites)/Plans/documents.py' \"$ETCD_PLAYBOOK\" 0 \(seeds)"
+            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(540))
+            ended.expect(0, "seeds, 0 failed")
+        }
+
         @Test("One exception among hundreds of similar effects has a line of its own in the text and in the Markdown")
         func exceptions() async throws {
             let suites = "\(DocumentedPage.root)/Tests/Suites"

@@ -109,7 +109,7 @@ package struct HTMLReport {
         let facts: [(String, String?)] = [
             ("Run", record.run.id), ("Playbook", record.playbook.path),
             ("Started", record.run.started.description), ("Ended", record.run.ended?.description),
-            ("Actor in CI", record.run.actor), ("Commit", record.run.commit),
+            ("etcd user", record.run.etcdUser), ("Actor in CI", record.run.actor), ("Commit", record.run.commit),
             ("Verdict", "\(record.verdict.rawValue), exit code \(record.exitCode)"),
             ("SHA-256 of the playbook", record.playbook.digest),
         ]

@@ -59,6 +59,7 @@ package struct MarkdownReport {
         }
         facts.append((record.kind == .plan ? "Planned" : "Started", "\(record.run.started.minute) UTC"))
         facts.append(("Run", MarkdownText.code(record.run.id)))
+        if let user = record.run.etcdUser { facts.append(("etcd user", MarkdownText.code(user))) }
         if let actor = record.run.actor { facts.append(("Actor", MarkdownText.code(actor))) }
         if let commit = record.run.commit { facts.append(("Commit", MarkdownText.code(commit))) }
         if let quorum = QuorumText(record), quorum.matters {

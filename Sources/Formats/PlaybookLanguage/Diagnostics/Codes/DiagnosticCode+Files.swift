@@ -184,7 +184,8 @@ extension DiagnosticCode {
         Limits protect against broken and malicious files. Lists and mappings can be nested at most 64 deep, and \
         expressions at most 50 deep. A file can have at most 50,000 values, where aliases count as the values that \
         they stand for, and at most 100 aliases of lists and mappings. All aliases together can stand for at most 4 \
-        MiB of text. A value can have at most 256 KiB, also if expressions compose it for a call or a loop. The \
+        MiB of text. A value can have at most 256 KiB, also if expressions compose it for a call or a loop. \
+        Elsewhere, expressions can compute 8 MiB for one value, and 128 MiB for all values of a step. The \
         files that a playbook includes can have at most 4 MiB together. \
         After a thousand findings the check stops, and at most fifty findings of a file are shown.
         """,

@@ -156,7 +156,8 @@ extension DiagnosticCode {
         An include inserts the steps of a file, or calls a playbook. Its path is relative to the file that includes \
         it, and must lead to a file below the playbook's directory or the working directory. built-in:NAME calls a \
         built-in playbook. A file must not include itself, directly or through other files. Only a playbook that is \
-        a file can include others, because standard input has no directory.
+        a file can include others, because standard input has no directory. The same rules apply to the path of \
+        a {template: PATH}.
 
         A run has one cluster and one maintenance window. If a called playbook has such a section, the playbook that \
         is run must have the same one.

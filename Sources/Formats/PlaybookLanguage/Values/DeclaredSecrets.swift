@@ -1,0 +1,33 @@
+/// The names under `secrets:`. A file that is not evaluated must not use one, because its service would get the
+/// expression as a password.
+package struct DeclaredSecrets: Sendable {
+    fileprivate var names: Set<String> = []
+
+    package init() {}
+
+    package var isEmpty: Bool { names.isEmpty }
+
+    /// The first of them that a `${{ }}` in this text uses; nil if there is none.
+    package func firstUsed(in text: [UInt8]) -> String? {
+        guard !isEmpty else { return nil }
+        for start in text.indices where text[start] == UInt8(ascii: "$") && text[start...].starts(with: "${{".utf8) {
+            let inner = text[(start + 3)...].prefix { $0 != UInt8(ascii: "}") && $0 != UInt8(ascii: "{") }
+            let words = String(decoding: inner, as: UTF8.self).split {
+                !$0.isLetter && !$0.isNumber && !"._".contains($0)
+            }
+            for path in words.map({ $0.split(separator: ".") }) where path.count > 1 && path[0] == KeyContent.secrets {
+                if names.contains(String(path[1])) { return String(path[1]) }
+            }
+        }
+        return nil
+    }
+}
+
+extension Scope {
+    /// The secrets that the current playbook has named.
+    package var declaredSecrets: DeclaredSecrets {
+        var declared = DeclaredSecrets()
+        declared.names = Set(secrets.keys)
+        return declared
+    }
+}

@@ -1,0 +1,93 @@
+package import YAMLSyntax
+
+/// `{template: PATH}`: a file whose text is evaluated like the same text in the playbook.
+///
+/// ``IncludeResolver`` puts the text into the playbook's tree, beside the path. So whatever asks which names the
+/// arguments of a step use sees those of its templates, too.
+package struct TemplateFile {
+    static let key = "template"
+    private static let pathKey = "path"
+    private static let textKey = "text"
+
+    /// The path as it is written.
+    package let path: String
+    /// The text, whose positions are those in its own file.
+    package let text: Node
+
+    /// Nil unless the node is a template that has been read.
+    package init?(_ node: Node) {
+        guard node.entries?.count == 1, let parts = node[Self.key], let path = parts[Self.pathKey]?.scalar?.text,
+            let text = parts[Self.textKey]
+        else { return nil }
+        self.path = path
+        self.text = text
+    }
+
+    /// What takes the place of the path in the playbook's tree.
+    ///
+    /// - Parameter file: the number of the template among the files of the playbook.
+    static func node(path: Node, _ source: SourceText, file: Int) -> Node {
+        // As in YAML, the line ends of a checkout do not change the value.
+        let text = String(decoding: Array(source.text.utf8).replacing([0x0D, 0x0A], with: [0x0A]), as: UTF8.self)
+        // The text is a block scalar whose header would be in the line before the first one.
+        let scalar = Scalar(text, style: .literal, start: SourcePosition(line: 0, column: 1), raw: "\n" + text)
+        let entries = [
+            Node.Entry(key: pathKey, keyRange: path.range, value: path),
+            Node.Entry(
+                key: textKey, keyRange: path.range, value: Node(.scalar(scalar), range: .fileStart).inFile(file)),
+        ]
+        return Node(.mapping(entries), range: path.range)
+    }
+
+    var mustBeJSON: Bool { path.lowercased().hasSuffix(".json") }
+    var escaping: JSONEscaping { mustBeJSON ? .ifItBeginsLikeJSON : .ifJSON }
+
+    /// What is wrong with its evaluated text; nil if nothing is. It quotes nothing of that text.
+    func problem(ofResult bytes: [UInt8]) -> String? {
+        guard mustBeJSON, (try? JSONParser.parse(bytes)) == nil else { return nil }
+        return "the template \(path) does not give valid JSON"
+    }
+
+    static let helpForResult = "put each expression that inserts a string between quotes, or use json(…)"
+
+    /// The finding if its written parts cannot become JSON, whatever the expressions insert.
+    var syntaxError: Diagnostic? {
+        guard let scalar = text.scalar, case let (template, problems) = Template.parse(scalar), problems.isEmpty else {
+            return nil
+        }
+        let (bytes, expressions) = template.sample
+        do {
+            _ = try JSONParser.parse(bytes)
+            return nil
+        } catch {
+            // An expression can also give a name, or several members. Only its value shows whether that fits.
+            let before = bytes[..<error.offset].lastIndex { $0 > 0x20 }
+            guard !expressions.contains(error.offset), before.map(expressions.contains) != true else { return nil }
+            let line = bytes[..<error.offset].count { $0 == 0x0A } + 1
+            return Diagnostic(
+                .invalidText, at: SourceRange(line: line, column: 1, length: 0).inFile(text.range.start.file),
+                "the template is not valid JSON at this line",
+                help: "check its commas, quotes and brackets; a template whose name ends in .json must give JSON")
+        }
+    }
+}
+
+extension Node {
+    /// Whether it contains a value from a template.
+    package var hasTemplate: Bool { holds { TemplateFile($0) != nil } }
+}
+
+extension SourceText {
+    /// The text with only its expressions, each in its place. Findings quote no more of a template, because plans
+    /// hide the rest.
+    var onlyExpressions: SourceText {
+        let all = Array(text.unicodeScalars)
+        var shown = all.map { $0 == "\n" ? $0 : " " }
+        for start in all.indices where all[start] == "$" && all[start...].starts(with: "${{".unicodeScalars) {
+            let inner = all[(start + 3)...].prefix { $0 != "\n" && $0 != "{" && $0 != "}" }
+            let end = all[inner.endIndex...].starts(with: "}}".unicodeScalars) ? inner.endIndex + 2 : start + 3
+            shown.replaceSubrange(start..<end, with: all[start..<end])
+        }
+        return SourceText(name: name, text: String(String.UnicodeScalarView(shown)))
+    }
+}
