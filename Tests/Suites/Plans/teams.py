@@ -278,7 +278,7 @@ def playbooks_for_contexts(scene):
         scene.expect(0, "plan", f"{name}.yaml", "--offline")
     assert scene.etcd.keys() == {} and not list(scene.folder.glob("*.db"))
     scene.expect(0, "rehearse", "bound.yaml", ETCD_SANDBOX_ETCD=ETCD)
-    scene.expect(0, "rehearse", "health-check", says=["built-in"], ETCD_SANDBOX_ETCD=ETCD)
+    scene.expect(0, "rehearse", "health-check", "--members=3", says=["built-in"], ETCD_SANDBOX_ETCD=ETCD)
     for context, code in ("staging", 3), ("prod-eu", 0):
         scene.expect(0, "do", "record-state", f"to={context}.yaml", "prefixes=/", f"--context={context}")
         scene.expect(code, "plan", "bound.yaml", "--against", f"{context}.yaml")
