@@ -33,10 +33,12 @@ class Documents:
 
     def __init__(self, seed):
         self.random = random.Random(seed)
-        self.old = {self.name(): self.value(2) for _ in range(4)} | {"password": "<a>"}
+        self.old = {self.name(): self.value(2) for _ in range(4)} | {"password": "<a>", "port": 5432}
         self.new = copy.deepcopy(self.old)
-        for _ in range(self.random.randint(1, 4)):
+        for _ in range(self.random.randint(1, 6)):
             self.edit()
+        if self.random.random() < 0.3:
+            self.new["port"] = 6432
         self.old_passwords = {name: self.password() for name in SLOTS}
         self.passwords = {name: self.random.choice([old, self.password()]) for name, old in self.old_passwords.items()}
         if self.random.random() < 0.5:
@@ -60,12 +62,12 @@ class Documents:
 
     def edit(self):
         source, target = (self.random.choice(list(containers(self.new))) for _ in range(2))
-        kind = self.random.choice(["add", "change", "move", "remove"])
+        kind = self.random.choice(["add", "change", "change", "move", "remove"])
         value = self.value(1)
         if source and kind != "add":
             place = self.random.choice(list(members(source)))
             if kind == "change":
-                source[place] = value
+                source[place] = source[place] + 1 if type(source[place]) is int else value
                 return
             value = copy.deepcopy(source.pop(place))
             if kind == "remove":

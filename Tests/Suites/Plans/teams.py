@@ -43,6 +43,10 @@ def templates_are_checked(scene):
     for path, says in ("/etc/hostname", "relative"), ("../" * 20 + "etc/passwd", "outside"), ("${{ 'a' }}", "not allowed"):
         scene.write("main", [step("put", key="/a", value={"template": path})])
         scene.expect(65, "validate", "main.yaml", says=[says])
+    save(scene, "db.json", '{"a": "internal",\n"b": ${{ inputs.sizes[1] }}}')
+    sizes = {"sizes": {"type": "list", "of": "integer", "default": [1]}}
+    scene.write("main", [step("put", key="/a", value=TEMPLATE)], inputs=sizes)
+    scene.expect(1, "plan", "main.yaml", says=["db.json, line 2: the index 1"], omits=["internal"])
     save(scene, "db.json", '{"port": ${{ secrets.database }}}')
     scene.write("main", [FIRST, step("put", key="/a", value=TEMPLATE)], secrets=SECRETS)
     scene.expect(78, "run", "main.yaml", says=["does not give valid JSON"], omits=[PASSWORD], DATABASE=PASSWORD)

@@ -62,6 +62,17 @@ package final class ArgumentReader {
         return result
     }
 
+    /// Reads a text from a file of its own. The failure of a step has no position, so a finding about a value says
+    /// where it is.
+    func naming<Result>(file: String, _ read: () -> Result) -> Result {
+        let before = findings.count
+        let result = read()
+        for index in findings.indices.dropFirst(before) where pass == .bind {
+            findings[index].message = "\(file), line \(findings[index].range.start.line): \(findings[index].message)"
+        }
+        return result
+    }
+
     /// Adds the findings and names of another reader.
     func take(_ other: ArgumentReader) {
         for finding in other.findings { report(finding) }

@@ -1,10 +1,10 @@
 import YAMLSyntax
 
 /// Reads JSON strictly, as RFC 8259 defines it. Members keep their order, and numbers their digits.
-struct JSONParser {
+package struct JSONParser {
     /// The text stops being JSON at this byte.
-    struct Failure: Error {
-        var offset: Int
+    package struct Failure: Error {
+        package var offset: Int
     }
 
     /// The limit on nesting, which the RFC leaves to each parser.
@@ -13,7 +13,8 @@ struct JSONParser {
     private let bytes: [UInt8]
     private var offset = 0
 
-    static func parse(_ bytes: [UInt8]) throws(Failure) -> JSONValue {
+    /// The value of a whole text.
+    package static func parse(_ bytes: [UInt8]) throws(Failure) -> JSONValue {
         var parser = JSONParser(bytes: bytes)
         let value = try parser.value(depth: 0)
         parser.skipBlanks()

@@ -177,7 +177,8 @@ extension KeyContent: ArgumentValue {
     /// Evaluates any form but `{env: NAME}`.
     fileprivate static func bytes(of node: Node, by reader: ArgumentReader) -> [UInt8]? {
         if let file = TemplateFile(node) {
-            return ByteText.readText(file.text, escaping: file.escaping, by: reader)?.bytes
+            return reader.naming(file: file.path) { ByteText.readText(file.text, escaping: file.escaping, by: reader) }?
+                .bytes
         }
         if node[TemplateFile.key]?.isFaulty == true {
             reader.passOver()
