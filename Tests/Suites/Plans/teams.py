@@ -40,7 +40,8 @@ def templates_are_checked(scene):
         save(scene, "db.json", text)
         for words in ["validate"], ["validate", "--format=sarif"], ["plan"]:
             scene.expect(65, *words, "main.yaml", says=says * (len(words) == 1), omits=["internal"])
-    for path, says in ("/etc/hostname", "relative"), ("../" * 20 + "etc/passwd", "outside"), ("${{ 'a' }}", "not allowed"):
+    paths = {"/etc/hostname": "relative", "../" * 20 + "etc/passwd": "outside", "${{ 'a' }}": "not allowed"}
+    for path, says in paths.items():
         scene.write("main", [step("put", key="/a", value={"template": path})])
         scene.expect(65, "validate", "main.yaml", says=[says])
     save(scene, "db.json", '{"a": "internal",\n"b": ${{ inputs.sizes[1] }}}')
@@ -99,7 +100,8 @@ def what_plans_show_of_templates(scene):
     # A value of the cluster stays hidden as a name, too.
     scene.etcd.put("/read", "stored")
     save(scene, "copy.json", '{"${{ steps.read.outputs.values[0] }}": "${{ steps.read.outputs.values[0] }}"}')
-    scene.write("main", [{"id": "read", **step("get", key="/read")}, step("put", key="/a", value={"template": "copy.json"})])
+    read = {"id": "read", **step("get", key="/read")}
+    scene.write("main", [read, step("put", key="/a", value={"template": "copy.json"})])
     scene.expect(0, "plan", "main.yaml", "--show-new-values", omits=["stored"])
     # A recorded state has only the hash of the old value.
     scene.etcd.put("/shop/db", '{"pool": 20}')
@@ -218,7 +220,8 @@ def users_are_not_converted(scene):
     shop, mail = {"name": "shop", "no-password": True}, {"name": "mail", "password": {"env": "ROOT"}}
     offers = ["user-delete", "update-password: on-create"]
     scene.write("main", [step("auth-bootstrap", users=[ROOT, shop, mail])])
-    scene.expect(1, "run", "main.yaml", says=["user shop has a password", "user mail was created without", *offers], **AS_ROOT)
+    causes = ["user shop has a password", "user mail was created without"]
+    scene.expect(1, "run", "main.yaml", says=causes + offers, **AS_ROOT)
     for user in shop, mail:
         scene.write("main", [FIRST, step("auth-bootstrap", users=[ROOT, user])])
         scene.expect(1, "plan", "main.yaml", says=[f"user {user['name']}", *offers], **AS_ROOT)
@@ -242,7 +245,8 @@ def passwords_only_for_new_users(scene):
     scene.etcd.call("auth/authenticate", name="shop", password=PASSWORD)
     scene.expect(0, "plan", "main.yaml", "--detailed-exitcode", "--allow-command", **AS_ROOT | {"ROOT": None})
     assert not (scene.folder / "was-read").exists()
-    scene.write("main", [step("auth-bootstrap", users=[ROOT, shop, {"name": "new", "password": {"env": "NEW"}}], **declared)])
+    new = {"name": "new", "password": {"env": "NEW"}}
+    scene.write("main", [step("auth-bootstrap", users=[ROOT, shop, new], **declared)])
     scene.expect(78, "run", "main.yaml", says=["NEW"], omits=["variable ROOT"], **AS_ROOT | {"ROOT": None})
     scene.expect(0, "run", "main.yaml", NEW=PASSWORD, **AS_ROOT | {"ROOT": None})
     scene.etcd.call("auth/authenticate", name="new", password=PASSWORD)
@@ -334,7 +338,8 @@ def computed_sizes(scene):
     entry = each(list(range(100)), {"key": "/${{ outer.item }}/${{ item }}", "value": text})
     nested = ["${{ " + "json(" * 45 + name + ")" * 45 + " }}" for name in ("inputs.text", "secrets.database")]
     steps = [step("put", key="/a", value=value) for value in [*nested, text * 10_000]]
-    steps += [step("txn", then=[each(list(range(90)), {"txn": {"then": [{"for-each": entry.pop("for-each"), "put": entry}]}})])]
+    inner = {"for-each": entry.pop("for-each"), "put": entry}
+    steps += [step("txn", then=[each(list(range(90)), {"txn": {"then": [inner]}})])]
     steps += [each(list(range(1000)), step("put", key="/${{ item }}", value=text, batch=10))]
     for one in steps:
         scene.write("main", [one], secrets=SECRETS, inputs={"text": {"type": "string"}})
