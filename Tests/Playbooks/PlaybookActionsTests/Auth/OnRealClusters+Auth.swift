@@ -271,7 +271,7 @@ extension OnRealClusters.Auth {
                 try await session.client.userAddWithoutPassword("shop")
                 let record = try await session.run(Self.bootstrap)
                 #expect(record.verdict == .failed, "\(record.problems)")
-                #expect(record.steps[0].error?.message.hasPrefix("user shop cannot log in") == true)
+                #expect(record.steps[0].error?.message.hasPrefix("user shop was created without a password") == true)
             }
         }
     }
