@@ -27,7 +27,7 @@ struct SchemaTests {
         #expect(
             Set(properties.keys) == [
                 "version", "name", "description", "inputs", "cluster", "window", "notify", "accept", "lock", "defaults",
-                "steps", "secrets",
+                "steps", "secrets", "contexts",
             ])
     }
 
