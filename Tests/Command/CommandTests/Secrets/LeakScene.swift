@@ -14,7 +14,9 @@ final class LeakScene {
     /// Made so that no piece of them is an ordinary word.
     enum Planted {
         static let root = "Zq7\"vX\\kJ 0x'mW#\nQ9%4d: {wzD$} pL&<tR>/+\t8yBé "
-        static let spaced = "  gX4:hV7#jN2%uC5 oP8é|${{sS}}`qT!1  "
+        static let spaced = "gX4:hV7#jN2%uC5 oP8é|${{sS}}`qT!1"
+        /// It can be used for a login, but cannot be written.
+        static let padded = "  \(spaced)  "
         /// 8 KiB, but later servers accept no password of more than 72 bytes.
         private static let pieces = EtcdRelease.lane.version < "3.4.28" ? 1024 : 9
         static let big = (0..<pieces).map { index in
@@ -35,7 +37,7 @@ final class LeakScene {
         folder = try PlaybookFolder()
         secrets = try TemporaryFolder(prefix: "etcd-sandbox-secrets")
         search = LeakSearch([
-            Array(Planted.root.utf8), Array(Planted.spaced.utf8), Array(Planted.big.utf8), Planted.binary,
+            Array(Planted.root.utf8), Array(Planted.padded.utf8), Array(Planted.big.utf8), Planted.binary,
         ])
         for name in ["state", "tmp"] {
             try FileManager.default.createDirectory(

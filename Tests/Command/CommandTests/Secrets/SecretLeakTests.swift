@@ -177,11 +177,11 @@ extension Command {
             try scene.playbook(
                 "put", as: Self.asRoot, "  - action: put\n    with: {key: \"a/${{ inputs.told }}\", value: x}")
             try await scene.run(
-                77, ["run", "put.yaml"] + all("wrong"), besides: ["LEAK_ROOT": LeakScene.Planted.spaced])
+                77, ["run", "put.yaml"] + all("wrong"), besides: ["LEAK_ROOT": LeakScene.Planted.padded])
             try await scene.run(
                 77, ["run", "put.yaml", "--user", "root"] + all("flag"),
                 besides: ["ETCDCTL_PASSWORD": LeakScene.Planted.big])
-            try await scene.run(nil, ["health"], besides: ["ETCDCTL_USER": "root:\(LeakScene.Planted.spaced)"])
+            try await scene.run(nil, ["health"], besides: ["ETCDCTL_USER": "root:\(LeakScene.Planted.padded)"])
             try scene.playbook(
                 "denied", as: "username: big, password: {file: \"\(scene.secretFile("big"))\"}", more: true,
                 "  - action: put\n    with: {key: \"b/${{ inputs.more }}\", value: \"${{ inputs.told }}\"}\n"
@@ -189,6 +189,11 @@ extension Command {
             let spaced = ["LEAK_SPACED": LeakScene.Planted.spaced]
             try await scene.run(nil, ["plan", "denied.yaml"], besides: spaced)
             try await scene.run(77, ["run", "denied.yaml", "--confirm", "denied"] + all("denied"), besides: spaced)
+            try scene.playbook(
+                "padded", as: Self.asRoot, "  - {action: user-passwd, with: {user: big, password: {env: LEAK_SPACED}}}")
+            try await scene.run(
+                78, ["run", "padded.yaml", "--confirm", "padded"] + all("padded"),
+                besides: ["LEAK_SPACED": LeakScene.Planted.padded])
             let (big, binary) = (scene.secretFile("big"), scene.secretFile("binary"))
             for (index, login) in [
                 "username: root, password: {command: [sh, -c, 'cat \(big); cat \(big) >&2; exit 3']}",
