@@ -22,10 +22,12 @@ package final class ArgumentReader {
     var repeatedEntries = 0
     /// What expressions may still produce; nil while a value without such limits is read.
     var sizeBudget: SizeBudget?
+    let computedSize: ComputedSize
 
     package init(scope: Scope, pass: Pass) {
         self.scope = scope
         self.pass = pass
+        computedSize = scope.computedSize ?? ComputedSize()
     }
 
     package func report(_ finding: Diagnostic) {
@@ -56,6 +58,17 @@ package final class ArgumentReader {
         let result = read()
         for index in findings.indices.dropFirst(before) {
             findings[index].message = "the field \"\(field)\": \(findings[index].message)"
+        }
+        return result
+    }
+
+    /// Reads a text from a file of its own. The failure of a step has no position, so a finding about a value says
+    /// where it is.
+    func naming<Result>(file: String, _ read: () -> Result) -> Result {
+        let before = findings.count
+        let result = read()
+        for index in findings.indices.dropFirst(before) where pass == .bind {
+            findings[index].message = "\(file), line \(findings[index].range.start.line): \(findings[index].message)"
         }
         return result
     }
