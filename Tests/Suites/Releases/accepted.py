@@ -47,6 +47,12 @@ ACCEPTED = [
         "these built-in playbooks have more inputs, which move their steps down",
     ),
     Accepted(
+        r"",
+        r"\.content\.savedPlan: was 5, is 6$",
+        "a saved plan can name templates, which an earlier release would not check",
+        step="If one host saves plans and another applies them",
+    ),
+    Accepted(
         r"run backup`",
         r"\.steps \(length\): was 1, is 2",
         "the built-in backup has a step for a second place",
