@@ -77,13 +77,20 @@ def bench_streams(table, options, folder):
 def bench_cache(table, options, folder):
     server = Server(folder)
     measure([options.client, server.endpoint, "fill-json", "100000"])
+    measure([options.client, server.endpoint, "fill-large", "1000"])
 
-    def once(program):
-        _, memory, cpu, output = with_processor([program, server.endpoint, "cache", "100000"])
-        return json.loads(output)["seconds"], memory, cpu
+    def side(program, arguments):
+        def once():
+            _, memory, cpu, output = with_processor([program, server.endpoint] + arguments)
+            return json.loads(output)["seconds"], memory, cpu
+        return once
 
-    left, right = rounds(options.rounds, lambda: once(options.client), options.go and (lambda: once(options.go)))
-    table.add("a cache of 100,000 JSON values is ready", "s", left, right, theirs="clientv3 that lists and decodes")
+    for what, arguments, theirs in (
+            ("a cache of 100,000 JSON values is ready", ["cache", "100000"], "lists"),
+            ("a cache of 1,000 JSON values of 100 kB is ready", ["cache-large", "1000"], "lists"),
+            ("a cache has taken 20,000 updates", ["cache-updates", "20000"], "watches")):
+        left, right = rounds(options.rounds, side(options.client, arguments), options.go and side(options.go, arguments))
+        table.add(what, "s", left, right, theirs=f"clientv3 that {theirs} and decodes")
     server.stop()
 
 

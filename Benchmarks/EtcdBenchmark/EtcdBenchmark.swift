@@ -10,7 +10,8 @@ import Foundation
 ///
 ///     EtcdBenchmark ENDPOINT watch WATCHERS EVENTS
 ///     EtcdBenchmark ENDPOINT keep-alive LEASES
-///     EtcdBenchmark ENDPOINT fill | mirror | get | fill-json | cache KEYS
+///     EtcdBenchmark ENDPOINT fill | mirror | get | fill-json | cache | fill-large | cache-large KEYS
+///     EtcdBenchmark ENDPOINT cache-updates UPDATES
 ///     EtcdBenchmark ENDPOINTS steady checked | unchecked
 ///     EtcdBenchmark ENDPOINT values KEY
 @main

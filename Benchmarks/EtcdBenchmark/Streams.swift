@@ -10,6 +10,9 @@ enum Streams {
     case get(keys: Int)
     case fillJSON(keys: Int)
     case cache(keys: Int)
+    case fillLarge(keys: Int)
+    case cacheLarge(keys: Int)
+    case cacheUpdates(updates: Int)
 
     init?(_ name: String, _ numbers: [Int]) {
         switch (name, numbers.count) {
@@ -20,6 +23,9 @@ enum Streams {
         case ("get", 1): self = .get(keys: numbers[0])
         case ("fill-json", 1): self = .fillJSON(keys: numbers[0])
         case ("cache", 1): self = .cache(keys: numbers[0])
+        case ("fill-large", 1): self = .fillLarge(keys: numbers[0])
+        case ("cache-large", 1): self = .cacheLarge(keys: numbers[0])
+        case ("cache-updates", 1): self = .cacheUpdates(updates: numbers[0])
         default: return nil
         }
     }
@@ -34,13 +40,17 @@ enum Streams {
             case .mirror(let keys): try await Self.mirror(client, keys)
             case .get(let keys): try await Self.get(client, keys)
             case .fillJSON(let keys): try await Self.fill(client, keys) { try .put("tenants/\($0)", json: Tenant($0)) }
-            case .cache(let keys): try await Self.cache(client, keys)
+            case .cache(let keys): try await Self.cache(client, of: Tenant.self, "tenants/", keys)
+            case .fillLarge(let keys):
+                try await Self.fill(client, keys, batch: 1) { try .put("documents/\($0)", json: Document($0)) }
+            case .cacheLarge(let keys): try await Self.cache(client, of: Document.self, "documents/", keys)
+            case .cacheUpdates(let updates): try await Self.cacheUpdates(client, updates)
             }
         }
         print("{\"done\": \(done), \"seconds\": \(time / .seconds(1))}")
     }
 
-    private typealias Outcome = (done: Int, time: Duration)
+    typealias Outcome = (done: Int, time: Duration)
 
     /// Every watcher receives every event; the time ends when the last one has received the last event.
     private static func watch(_ client: EtcdClient, _ watchers: Int, _ events: Int) async throws -> Outcome {
@@ -91,11 +101,11 @@ enum Streams {
 
     /// Writes the keys for `mirror` and `get`, or for `cache`.
     private static func fill(
-        _ client: EtcdClient, _ keys: Int, put: @escaping @Sendable (Int) throws -> Txn.Operation
+        _ client: EtcdClient, _ keys: Int, batch: Int = 100, put: @escaping @Sendable (Int) throws -> Txn.Operation
     ) async throws -> Outcome {
         let start = ContinuousClock.now
-        try await inParallel((keys + 99) / 100) { group in
-            let indices = group * 100..<min(group * 100 + 100, keys)
+        try await inParallel((keys + batch - 1) / batch) { group in
+            let indices = group * batch..<min(group * batch + batch, keys)
             _ = try await client.txn(Txn(then: indices.map(put)))
         }
         return (keys, start.duration(to: .now))
@@ -116,36 +126,12 @@ enum Streams {
         return (found, start.duration(to: .now))
     }
 
-    private static func cache(_ client: EtcdClient, _ keys: Int) async throws -> Outcome {
-        let start = ContinuousClock.now
-        let tenants = EtcdCache<Tenant>(client, prefix: "tenants/")
-        async let _: Void = tenants.run()
-        try await tenants.waitUntilReady()
-        let found = tenants.snapshot.values.count
-        guard found == keys else { throw WrongCount(found: found) }
-        return (found, start.duration(to: .now))
-    }
-
-    /// About 100 bytes of JSON.
-    private struct Tenant: Codable {
-        var name: String
-        var region = "eu-central-1"
-        var rate: Int
-        var enabled = true
-        var features = ["search", "export"]
-
-        init(_ number: Int) {
-            name = "tenant-\(number)"
-            rate = number % 1000
-        }
-    }
-
-    private struct WrongCount: Error { var found: Int }
+    struct WrongCount: Error { var found: Int }
 
     private static let value = String(repeating: "x", count: 100)
 
     /// Makes `count` calls, 64 of them concurrently.
-    private static func inParallel(_ count: Int, _ call: @escaping @Sendable (Int) async throws -> Void) async throws {
+    static func inParallel(_ count: Int, _ call: @escaping @Sendable (Int) async throws -> Void) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             for worker in 0..<min(64, count) {
                 group.addTask { for index in stride(from: worker, to: count, by: 64) { try await call(index) } }

@@ -2,7 +2,7 @@
 //
 //	clientv3 ENDPOINT COUNT IN-FLIGHT VALUE-BYTES [CA-FILE]
 //	clientv3 ENDPOINT watch WATCHERS EVENTS
-//	clientv3 ENDPOINT keep-alive | mirror | get | cache COUNT
+//	clientv3 ENDPOINT keep-alive | mirror | get | cache | cache-large | cache-updates COUNT
 //	clientv3 ENDPOINT load | load-compared FILE
 //	clientv3 ENDPOINT compared COUNT BATCH
 //	clientv3 ENDPOINT values KEY

@@ -24,6 +24,47 @@ type tenant struct {
 	Features []string `json:"features"`
 }
 
+type document struct {
+	Name  string   `json:"name"`
+	Lines []string `json:"lines"`
+}
+
+// Keeps the tenants of a prefix in a map while it writes them, and returns when the map has the last update.
+func cacheUpdates(client *clientv3.Client, count int) (start time.Time) {
+	ctx := context.Background()
+	values := make([]string, 1000)
+	for i := range values {
+		values[i] = fmt.Sprintf(`{"name":"tenant-%d","region":"eu","rate":1,"enabled":true,"features":["a"]}`, i)
+	}
+	updates := client.Watch(ctx, "updated/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+	<-updates
+	var lock sync.Mutex
+	tenants := map[string]tenant{}
+	complete := make(chan bool)
+	go func() {
+		for seen := 0; seen < count; {
+			update := <-updates
+			check(update.Err())
+			for _, event := range update.Events {
+				var value tenant
+				check(json.Unmarshal(event.Kv.Value, &value))
+				lock.Lock()
+				tenants[string(event.Kv.Key[len("updated/"):])] = value
+				lock.Unlock()
+			}
+			seen += len(update.Events)
+		}
+		close(complete)
+	}()
+	start = time.Now()
+	inParallel(count, func(i int) {
+		_, err := client.Put(ctx, fmt.Sprintf("updated/%d", i%1000), values[i%1000])
+		check(err)
+	})
+	<-complete
+	return start
+}
+
 // Carries out count calls, 64 of them at a time.
 func inParallel(count int, call func(index int)) {
 	inWorkers(64, count, call)
@@ -119,6 +160,20 @@ func streams(client *clientv3.Client, what string, count int, events int) {
 			tenants[string(pair.Key[len("tenants/"):])] = value
 		}
 		done = len(tenants)
+	case "cache-large":
+		start = time.Now()
+		answer, err := client.Get(ctx, "documents/", clientv3.WithPrefix())
+		check(err)
+		documents := make(map[string]document, len(answer.Kvs))
+		for _, pair := range answer.Kvs {
+			var value document
+			check(json.Unmarshal(pair.Value, &value))
+			documents[string(pair.Key[len("documents/"):])] = value
+		}
+		done = len(documents)
+	case "cache-updates":
+		start = cacheUpdates(client, count)
+		done = count
 	default:
 		fmt.Fprintln(os.Stderr, "there is no benchmark", what)
 		os.Exit(64)

@@ -88,14 +88,11 @@ public final class EtcdClient: Sendable {
     /// Reads, writes, transactions, watches and the keys of leases are limited to keys with this prefix; a range
     /// without an end ends with the prefix. Namespaces can be nested. Calls that do not use keys are unchanged, and
     /// permissions contain complete keys.
-    public func namespaced(_ prefix: [UInt8]) -> EtcdClient {
+    public func namespaced(_ prefix: some EtcdBytes) -> EtcdClient {
         EtcdClient(
-            core: core, pin: pin, namespace: Namespace(prefix: namespace.prefix + prefix), fence: fence,
+            core: core, pin: pin, namespace: Namespace(prefix: namespace.prefix + prefix.etcdBytes), fence: fence,
             cancelsCalls: cancelsCalls)
     }
-
-    /// The same client, but with `prefix` added to every key.
-    public func namespaced(_ prefix: String) -> EtcdClient { namespaced([UInt8](prefix.utf8)) }
 
     /// Replaces the endpoints, for this client and all its views that are not pinned. Watches and keep-alives move to
     /// the new endpoints if necessary, without missing anything.

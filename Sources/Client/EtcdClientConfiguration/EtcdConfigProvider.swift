@@ -31,7 +31,7 @@
         ) {
             let report = report ?? ServiceLoop.defaultReport(of: "EtcdConfigProvider \"\(prefix)\"")
             self.client = client
-            cache = EtcdCache<Setting>(client, Array(prefix.utf8), report) { Setting($0, previous: $1) }
+            cache = EtcdCache<Setting>(client, prefix, report) { Setting($0, previous: $1) }
             lookup = SettingLookup(prefix: prefix, secrets: secretsSpecifier, report: report)
         }
 
@@ -40,6 +40,9 @@
 
         /// Waits until the keys have been read. It throws like the same method of `EtcdCache`.
         public func waitUntilReady() async throws { try await cache.waitUntilReady() }
+
+        /// Whether the values are current, and otherwise since when and why not. It sends no request.
+        public var status: EtcdServiceStatus { cache.status }
 
         /// The name for access reports.
         public var providerName: String { lookup.providerName }
@@ -60,6 +63,8 @@
         public func snapshot() -> any ConfigSnapshot { Snapshot(state: cache.snapshot, lookup: lookup) }
 
         /// Reports the value once the provider is ready, and then its changes.
+        ///
+        /// If the provider is not ready after five seconds, the watch first gets the error that a lookup would throw.
         public func watchValue<Return: ~Copyable>(
             forKey key: AbsoluteConfigKey, type: ConfigType,
             updatesHandler: (ConfigUpdatesAsyncSequence<Result<LookupResult, any Error>, Never>) async throws -> Return
@@ -71,6 +76,8 @@
         }
 
         /// Reports a snapshot once the provider is ready, and then after each change.
+        ///
+        /// If the provider is not ready after five seconds, the watch first gets a snapshot whose lookups throw.
         public func watchSnapshot<Return: ~Copyable>(
             updatesHandler: (ConfigUpdatesAsyncSequence<any ConfigSnapshot, Never>) async throws -> Return
         ) async throws -> Return {
@@ -90,12 +97,26 @@
         /// - Parameter name: the only setting whose changes matter; nil for all.
         private func feed(_ sink: AsyncStream<any ConfigSnapshot>.Continuation, name: String?) async {
             defer { sink.finish() }
+            if await isSlowToStart() { sink.yield(snapshot()) }
             var isFirst = true
             // The error that ends the cache is thrown by `run()`.
             try? await cache.follow { changes in
                 let matters = name.map { changes.updated[$0] != nil || changes.removed.contains($0) } ?? true
                 if isFirst || matters { sink.yield(snapshot()) }
                 isFirst = false
+            }
+        }
+
+        /// A reader yields nothing until each of its providers has, so a service could not start without etcd.
+        private func isSlowToStart() async -> Bool {
+            await withTaskGroup(of: Bool.self) { group in
+                group.addTask {
+                    try? await cache.waitUntilReady()
+                    return false
+                }
+                group.addTask { (try? await Task.sleep(for: .seconds(5))) != nil }
+                defer { group.cancelAll() }
+                return await group.next() ?? false
             }
         }
     }

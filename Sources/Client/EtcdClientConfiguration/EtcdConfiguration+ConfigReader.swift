@@ -8,6 +8,8 @@
         /// The keys are those of `EtcdConfiguration.settingNames`, and `key-password`. Durations have a unit, as in `500ms`,
         /// `5s`, `2m` or `1h`. The passwords and the token are read as secrets.
         ///
+        /// The client reads `username` and `password` again at each login, unless the program changes these properties.
+        ///
         /// - Throws: `configuration` if a value has the wrong type, or the settings are invalid.
         public init(configReader: ConfigReader) throws(EtcdError) {
             self.init()
@@ -21,6 +23,7 @@
 
             username = reader.text("username")
             password = reader.text("password", isSecret: true)
+            currentLogin = { reader.login }
             token = reader.text("token", isSecret: true)
 
             insecureTransport = try reader.flag("insecure-transport")
@@ -51,6 +54,15 @@
 
         func text(_ key: ConfigKey, isSecret: Bool = false) -> String? {
             config.string(forKey: key, isSecret: isSecret)
+        }
+
+        /// Nil while a part is missing, as in a file that is being replaced.
+        var login: EtcdConfiguration.Credentials? {
+            let snapshot = config.snapshot()
+            guard let name = snapshot.string(forKey: "username"), !name.isEmpty,
+                let password = snapshot.string(forKey: "password", isSecret: true), !password.isEmpty
+            else { return nil }
+            return .user(name: name, password: password)
         }
 
         func list(_ key: ConfigKey) throws(EtcdError) -> [String]? {

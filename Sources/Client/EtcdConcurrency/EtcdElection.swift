@@ -17,9 +17,10 @@ public struct EtcdElection: Sendable {
 
     /// Waits to be elected.
     ///
-    /// - Parameter value: What the others see as the leader; it can be changed by ``Leadership/proclaim(_:)-([UInt8])``.
+    /// - Parameter value: What the others see as the leader; it can be changed by ``Leadership/proclaim(_:)``.
     /// - Throws: `sessionExpired` where the session ends meanwhile. Who is cancelled stands for election no more.
-    public func campaign(_ value: [UInt8]) async throws -> Leadership {
+    public func campaign(_ value: some EtcdBytes) async throws -> Leadership {
+        let value = value.etcdBytes
         let front = try await line.reachFront(value)
         let place = front.place
         let leadership = Leadership(line: line, ticket: front.ticket, revision: place.revision, header: place.header)
@@ -34,8 +35,16 @@ public struct EtcdElection: Sendable {
         return leadership
     }
 
-    /// Waits to be elected; the value is text.
-    public func campaign(_ value: String) async throws -> Leadership { try await campaign([UInt8](value.utf8)) }
+    /// Writes the candidate's key without waiting for its turn. A later campaign finds it.
+    ///
+    /// After an error, the caller must revoke the session's lease, because the key may still be written.
+    ///
+    /// - Returns: the key.
+    func stand(_ value: String) async throws -> [UInt8] {
+        var hasLostRequest = false
+        _ = try await line.join(value.etcdBytes, hasLostRequest: &hasLostRequest)
+        return line.key
+    }
 
     /// Takes up a leadership that the same session won before, as another process did.
     ///
@@ -93,6 +102,7 @@ public struct EtcdElection: Sendable {
 public struct Leadership: Sendable {
     fileprivate let line: WaitingLine
     fileprivate let ticket: Turns.Ticket
+    let term = Term()
     /// The revision that made the leader's key. Whoever leads later has a higher one.
     public let revision: Int64
     /// The header of the answer that told of the election.
@@ -104,23 +114,42 @@ public struct Leadership: Sendable {
     /// Holds in a transaction where the leadership lasts.
     public var isLeader: Compare { Compare(.key(line.key), .equal, .createRevision(revision)) }
 
+    /// The session's client, but its puts, deletes and transactions write only while this leadership lasts.
+    ///
+    /// Afterwards they throw an `EtcdError` with the code `fenced`, and change nothing. etcd checks each write, so this
+    /// also holds on a host that was suspended. Reads, and calls about leases, users and members, are not fenced.
+    public var client: EtcdClient {
+        line.session.client.fenced(by: isLeader, of: header.clusterID) { [term, session = line.session] in
+            term.isOver || session.loss != nil
+        }
+    }
+
     /// Changes what the others see, without another election.
     ///
     /// - Throws: `sessionExpired` if the session is lost; `notLeader` if the leadership is over for another reason.
-    public func proclaim(_ value: [UInt8]) async throws {
+    public func proclaim(_ value: some EtcdBytes) async throws {
         let put = PutRequest(key: line.key, value: value, lease: line.session.lease)
         guard try await line.session.client.txn(Txn(if: [isLeader], then: [.put(put)])).succeeded else {
             throw await line.session.notLeader()
         }
     }
 
-    /// Changes what the others see, by text.
-    public func proclaim(_ value: String) async throws { try await proclaim([UInt8](value.utf8)) }
-
     /// Gives up the leadership; without effect where it is over.
     ///
     /// If the call fails, the leadership is given up all the same: the session deletes its key as soon as it can.
-    public func resign() async throws { _ = try await line.release(revision, ticket) }
+    public func resign() async throws {
+        term.end()
+        _ = try await line.release(revision, ticket)
+    }
+}
+
+/// Whether a leader has given up. Its key can outlive that, if etcd cannot be reached.
+final class Term: Sendable {
+    private let hasEnded = Atomic(false)
+
+    var isOver: Bool { hasEnded.load(ordering: .acquiring) }
+
+    func end() { hasEnded.store(true, ordering: .releasing) }
 }
 
 extension EtcdSession {

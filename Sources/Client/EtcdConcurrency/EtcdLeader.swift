@@ -4,7 +4,7 @@ public import EtcdClient
 ///
 /// ```swift
 /// let leader = EtcdLeader(client, name: "elections/reporter", value: podName) { leadership in
-///     try await writeReports(fencedBy: leadership.isLeader)
+///     try await writeReports(through: leadership.client)
 /// }
 /// try await leader.run()
 /// ```
@@ -17,6 +17,7 @@ public struct EtcdLeader: Sendable {
     private let ttl: Duration
     private let report: ServiceLoop.Report
     private let work: @Sendable (Leadership) async throws -> Void
+    private let board = StatusBoard()
 
     /// A candidate that campaigns while ``run()`` is active.
     ///
@@ -25,9 +26,10 @@ public struct EtcdLeader: Sendable {
     ///   - name: The name of the election.
     ///   - value: What the others see while this candidate leads.
     ///   - ttl: How long the others wait if this program dies, rounded up to full seconds.
-    ///   - report: Called with the error that has ended a campaign or a term; nil for a line on standard error.
+    ///   - report: Called with the error that has ended a campaign or a term, and once for each outage of etcd; nil for a
+    ///     line on standard error.
     ///   - work: The leader's work, which must end when its task is cancelled. A suspended host notices too late that it
-    ///     no longer leads, so fence the writes with ``Leadership/isLeader``.
+    ///     no longer leads, so write through ``Leadership/client``.
     public init(
         _ client: EtcdClient, name: String, value: String, ttl: Duration = .seconds(15),
         report: (@Sendable (any Error) -> Void)? = nil, work: @escaping @Sendable (Leadership) async throws -> Void
@@ -40,33 +42,52 @@ public struct EtcdLeader: Sendable {
         self.work = work
     }
 
+    /// Whether this candidate leads, and otherwise since when and why not. It sends no request.
+    ///
+    /// While etcd is away, the status is `disturbed`, although the work goes on until the lease is lost.
+    public var status: EtcdServiceStatus { board.status }
+
+    /// Reports the ``status``, and then its changes. A slow caller gets only the latest status.
+    ///
+    /// It returns when ``run()`` has ended, the task is cancelled, or a graceful shutdown begins.
+    public func followStatus(_ body: (EtcdServiceStatus) async throws -> Void) async throws {
+        try await board.follow(client, body)
+    }
+
     /// Campaigns and works, until the task is cancelled or a graceful shutdown begins.
     ///
     /// The work is cancelled when the lease is lost, or the leader's key is deleted. Once the work has ended, for whatever
     /// reason, the candidate resigns and campaigns again.
     ///
-    /// - Throws: `EtcdError` if the client is closed, or if etcd denies access from the start.
+    /// - Throws: `EtcdError` if the client is closed, or if etcd denies access before the candidate's key is written.
     public func run() async throws {
-        let loop = ServiceLoop(client, report: report)
+        let loop = ServiceLoop(client, board: board, report: report)
         try await loop.run {
-            try await loop.withSession(ttl: ttl) { session in
-                // A standby can campaign for months, so its first success is this read.
-                _ = try await client.get(prefix: name + "/", limit: 1, keysOnly: true)
+            try await loop.withNewSession(ttl: ttl) { session in
+                let election = EtcdElection(session, name: name)
+                // A standby can campaign for months, so its first success is this write.
+                let key = try await election.stand(value)
                 loop.noteAccess()
-                try await lead(EtcdElection(session, name: name).campaign(value))
+                board.assume(.standby)
+                try await withThrowingTaskGroup(of: Void.self) { group in
+                    group.addTask { try await lead(election.campaign(value)) }
+                    group.addTask {
+                        try await loop.retrying { try await loop.waitUntilAbsent(key) }
+                        throw ConcurrencyError(.notLeader, "the candidate's key is gone, so it campaigns again")
+                    }
+                    defer { group.cancelAll() }
+                    try await group.next()
+                }
             }
         }
     }
 
     private func lead(_ leadership: Leadership) async throws {
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await work(leadership) }
-            group.addTask {
-                try await client.waitUntilAbsent(leadership.key)
-                throw ConcurrencyError(.notLeader, "the leader's key is gone, so this candidate campaigns again")
-            }
-            defer { group.cancelAll() }
-            try await group.next()
+        board.assume(.active)
+        defer {
+            leadership.term.end()
+            board.resign()
         }
+        try await work(leadership)
     }
 }

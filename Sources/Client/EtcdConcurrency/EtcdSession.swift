@@ -218,12 +218,14 @@ public final class EtcdSession: Sendable {
 extension EtcdClient {
     /// Runs `body` with a session, and revokes its lease afterwards.
     ///
-    /// - Parameter ttl: How long the session's locks stay taken if its program dies, rounded up to full seconds. The
-    ///   server may grant more.
+    /// - Parameters:
+    ///   - ttl: How long the session's locks stay taken if its program dies, rounded up to full seconds. The server may
+    ///     grant more.
+    ///   - lease: An existing lease to use instead of a new one, for example that of an orphaned session.
     public func withSession<Result>(
-        ttl: Duration, _ body: (EtcdSession) async throws -> Result
+        ttl: Duration, lease: Int64? = nil, _ body: (EtcdSession) async throws -> Result
     ) async throws -> Result {
-        try await withSession(ttl: ttl.leaseSeconds, body)
+        try await withSession(ttl: ttl.leaseSeconds, lease: lease, body)
     }
 
     /// Runs `body` with a session, and revokes its lease afterwards.

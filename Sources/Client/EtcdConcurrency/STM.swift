@@ -49,37 +49,20 @@ public final class STM {
     }
 
     /// The revision that last wrote a key, before this transaction; 0 where it is not there.
-    public func modRevision(_ key: [UInt8]) async throws(EtcdError) -> Int64 { try await read(key)?.modRevision ?? 0 }
-
-    /// Writes a key.
-    ///
-    /// - Parameter lease: The lease that the key ends with; 0 for none.
-    public func put(_ key: [UInt8], _ value: [UInt8], lease: Int64 = 0) {
-        writes[key] = .put(PutRequest(key: key, value: value, lease: lease))
-    }
-
-    /// Writes a key; both are text.
-    public func put(_ key: String, _ value: String, lease: Int64 = 0) {
-        put([UInt8](key.utf8), [UInt8](value.utf8), lease: lease)
+    public func modRevision(_ key: some EtcdBytes) async throws(EtcdError) -> Int64 {
+        try await read(key.etcdBytes)?.modRevision ?? 0
     }
 
     /// Writes a key.
     ///
     /// - Parameter lease: The lease that the key ends with; 0 for none.
     public func put(_ key: some EtcdBytes, _ value: some EtcdBytes, lease: Int64 = 0) {
-        put(key.etcdBytes, value.etcdBytes, lease: lease)
-    }
-
-    /// The revision that last wrote a key, before this transaction; 0 if the key does not exist.
-    public func modRevision(_ key: some EtcdBytes) async throws(EtcdError) -> Int64 {
-        try await modRevision(key.etcdBytes)
+        let request = PutRequest(key: key, value: value, lease: lease)
+        writes[request.key] = .put(request)
     }
 
     /// Deletes a key.
-    public func delete(_ key: [UInt8]) { writes[key] = .delete }
-
-    /// Deletes a key, named by text.
-    public func delete(_ key: String) { delete([UInt8](key.utf8)) }
+    public func delete(_ key: some EtcdBytes) { writes[key.etcdBytes] = .delete }
 
     private var readsOneRevision: Bool { isolation == .serializableSnapshot || isolation == .serializable }
 

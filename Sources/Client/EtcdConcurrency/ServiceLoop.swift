@@ -2,21 +2,25 @@ package import EtcdClient
 import Glibc
 import Synchronization
 
-/// Repeats the work of a cache, a registration or a leader, until its task is cancelled or a graceful shutdown begins.
+/// Repeats the work of a cache, a discovery, a registration or a leader, and keeps its status.
 package final class ServiceLoop: Sendable {
     package typealias Report = @Sendable (any Error) -> Void
 
-    private let client: EtcdClient
+    let client: EtcdClient
+    let board: StatusBoard
+    /// The lease of the latest session, until it is known to be gone.
+    let lease = Mutex<Int64?>(nil)
     private let report: Report
     private let hasAccess = Atomic(false)
-    /// The lease of the latest session, until it is known to be gone.
-    private let lease = Mutex<Int64?>(nil)
+    /// Whether the present disturbance has been reported.
+    private let isReported = Atomic(false)
 
-    private static let firstPause = Duration.milliseconds(100)
-    private static let longestPause = Duration.seconds(5)
+    /// For how many seconds etcd may be away without a report. Most reconnections take less.
+    private static let quietSeconds = 3
 
-    package init(_ client: EtcdClient, report: @escaping Report) {
+    package init(_ client: EtcdClient, board: StatusBoard = StatusBoard(), report: @escaping Report) {
         self.client = client
+        self.board = board
         self.report = report
     }
 
@@ -26,53 +30,59 @@ package final class ServiceLoop: Sendable {
     /// Notes that etcd has accepted the credentials. A later denial no longer ends the loop.
     package func noteAccess() { hasAccess.store(true, ordering: .relaxed) }
 
-    /// Runs `attempt` again and again, and reports its errors.
+    /// A follower whose condition becomes the status of the service.
+    package func follower(of range: KeyRange) -> RangeFollower {
+        var follower = RangeFollower(client, range)
+        follower.note = { [board] in board.note($0) }
+        return follower
+    }
+
+    /// Runs `attempt` again and again, until the task is cancelled or a graceful shutdown begins.
     ///
     /// - Throws: `clientClosed`, or a denial before ``noteAccess()``.
     package func run(_ attempt: @escaping @Sendable () async throws -> Void) async throws {
-        try await client.cancellingAtShutdown {
-            do { try await self.repeating(attempt) } catch {
-                await self.leave()
-                throw error
-            }
-            await self.leave()
-        }
+        try await client.cancellingAtShutdown { try await self.runUntilCancelled(attempt) }
     }
 
-    /// Runs `body` with a new session, and cancels it when that is lost.
+    /// Runs `attempt` again and again, until the task is cancelled.
+    package func runUntilCancelled(_ attempt: () async throws -> Void) async throws {
+        board.enter(.starting)
+        var failure: (any Error)?
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask { await self.reportOutages() }
+            var pause = Pause()
+            do {
+                while true {
+                    try await retrying(&pause, attempt)
+                    try await pause.sleep()
+                }
+            } catch {
+                if !Task.isCancelled { failure = error }
+            }
+            group.cancelAll()
+        }
+        board.enter(.stopped, failure)
+        await leave()
+        if let failure { throw failure }
+    }
+
+    /// Runs `attempt` until it returns, and reports its errors.
     ///
-    /// The loop revokes the lease, because it outlives the session. After an outage, etcd can still have the lease of a
-    /// lost session, whose keys would block the next one, or remain after the shutdown.
-    package func withSession(
-        ttl: Duration, _ body: @escaping @Sendable (EtcdSession) async throws -> Void
-    ) async throws {
-        try await revokeLease()
-        do {
-            try await client.withSession(ttl: ttl) { session in
-                lease.withLock { $0 = session.lease }
-                defer { session.orphan() }
-                try await session.whileAlive { try await body(session) }
-            }
-        } catch {
-            try? await revokeLease()
-            throw error
-        }
-        try await revokeLease()
+    /// - Throws: like ``run(_:)``, and if the task is cancelled.
+    package func retrying(_ attempt: () async throws -> Void) async throws {
+        var pause = Pause()
+        try await retrying(&pause, attempt)
     }
 
-    private func repeating(_ attempt: () async throws -> Void) async throws {
-        var pause = Self.firstPause
-        while !Task.isCancelled {
-            let start = ContinuousClock.now
-            do { try await attempt() } catch {
-                if Task.isCancelled { return }
-                if client.isClosed || isRefusedStart(error) { throw error }
+    private func retrying(_ pause: inout Pause, _ attempt: () async throws -> Void) async throws {
+        while true {
+            do { return try await attempt() } catch {
+                if Task.isCancelled || client.isClosed || isRefusedStart(error) { throw error }
+                isReported.store(true, ordering: .relaxed)
+                board.enter(.disturbed, error)
                 report(error)
             }
-            if start.duration(to: .now) > Self.longestPause { pause = Self.firstPause }
-            // Many programs lose their leases at the same time.
-            try? await Task.sleep(for: pause * Double.random(in: 0.5...1))
-            pause = min(pause * 2, Self.longestPause)
+            try await pause.sleep()
         }
     }
 
@@ -82,26 +92,49 @@ package final class ServiceLoop: Sendable {
         return [.authFailed, .permissionDenied, .userEmpty, .userNotFound].contains(error.code)
     }
 
-    private func revokeLease() async throws(EtcdError) {
-        guard let id = lease.withLock({ $0 }), !Task.isCancelled else { return }
-        do throws(EtcdError) { try await client.leaseRevoke(id, options: .leaving) } catch {
-            // A lease that may not be revoked expires by itself.
-            guard error.code == .leaseNotFound || error.code == .permissionDenied else { throw error }
+    /// Calls and watches wait for etcd without an error, so no attempt fails during an outage.
+    private func reportOutages() async {
+        var seconds = 0
+        while (try? await Task.sleep(for: .seconds(1))) != nil {
+            if let wait = client.waits.first(where: { $0.endpoints == client.endpoints }) {
+                board.noteWait(after: wait.failure)
+            }
+            guard let error = board.status.error else {
+                seconds = 0
+                isReported.store(false, ordering: .relaxed)
+                continue
+            }
+            seconds += 1
+            if seconds >= Self.quietSeconds, !isReported.exchange(true, ordering: .relaxed) { report(error) }
         }
-        lease.withLock { $0 = nil }
     }
 
-    private func leave() async {
-        if let id = lease.withLock({ $0.take() }) { await client.revokeOnLeaving(id) }
+    /// Returns when a key does not exist.
+    package func waitUntilAbsent(_ key: [UInt8]) async throws {
+        struct Absent: Error {}
+        var known = FollowedKeys()
+        do {
+            try await follower(of: .key(key)).run(&known) { events in
+                if events.last?.kind != .put { throw Absent() }
+            }
+        } catch is Absent {}
     }
 }
 
-extension EtcdClient {
-    /// Returns when a key does not exist.
-    package func waitUntilAbsent(_ key: [UInt8]) async throws {
-        try await following(.key(key)) { watch in
-            while try await watch.next().events.last?.kind == .put {}
-        }
+/// The growing pause between two attempts.
+private struct Pause {
+    private static let first = Duration.milliseconds(100)
+    private static let longest = Duration.seconds(5)
+
+    private var next = first
+    private var attemptStart = ContinuousClock.now
+
+    mutating func sleep() async throws {
+        if attemptStart.duration(to: .now) > Self.longest { next = Self.first }
+        // Many programs lose their leases at the same time.
+        try await Task.sleep(for: next * Double.random(in: 0.5...1))
+        next = min(next * 2, Self.longest)
+        attemptStart = .now
     }
 }
 

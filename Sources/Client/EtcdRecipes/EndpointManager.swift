@@ -1,4 +1,5 @@
 public import EtcdClient
+import EtcdConcurrency
 import FoundationEssentials
 import Synchronization
 
@@ -49,12 +50,34 @@ public struct EndpointManager: Sendable {
         return (Dictionary(found) { $1 }, response.header.revision)
     }
 
-    /// Watches the addresses while `body` runs: first the current ones, then each batch of changes. After a
-    /// compaction or a restore, it reads them again and reports the differences. It ends with an error, like a watch.
+    /// Watches the addresses while `body` runs: first the current ones, then each batch of changes.
+    ///
+    /// It recovers like an ``EtcdCache``: after a compaction, a reconnection or an error, it reads the addresses again and
+    /// reports the differences. The batches end with an error only if the task is cancelled, the client is closed, or
+    /// etcd denies access from the start.
     ///
     /// With `EtcdClientLifecycle`, a loop over the batches ends at a graceful shutdown, also before the first read.
-    public func watch<Result>(_ body: (NamingStream) async throws -> Result) async throws -> Result {
-        try await client.following(range) { watch in try await body(NamingStream(watch: watch, name: name)) }
+    ///
+    /// - Parameters:
+    ///   - report: Called with each error after which the addresses are read again, and once for each outage of etcd; nil
+    ///     for a line on standard error.
+    ///   - body: Reads the batches. The watch ends when it returns.
+    public func watch<Result>(
+        report: (@Sendable (any Error) -> Void)? = nil, _ body: (NamingStream) async throws -> Result
+    ) async throws -> Result {
+        let loop = ServiceLoop(client, report: report ?? ServiceLoop.defaultReport(of: "EndpointManager \"\(target)\""))
+        let follower = loop.follower(of: range)
+        return try await client.streaming { deliver in
+            var known = FollowedKeys()
+            try await loop.runUntilCancelled {
+                try await follower.run(&known) { events in
+                    loop.noteAccess()
+                    await deliver(events)
+                }
+            }
+        } to: { watch in
+            try await body(NamingStream(watch: watch, name: name))
+        }
     }
 
     private var range: KeyRange { .prefix(target + "/") }

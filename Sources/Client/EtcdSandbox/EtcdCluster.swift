@@ -12,7 +12,7 @@ public final class EtcdCluster: Sendable {
     /// The cluster's folder with data and logs. It is deleted when the cluster is stopped.
     package let folder: TemporaryFolder
     let program: String
-    let token: String
+    package let token: String
     let knowsNoFsync: Bool
     private let claim: FolderClaim
     /// Where the members listen; nil if they use ports.

@@ -86,6 +86,8 @@ final class Log<Element: Sendable>: Sendable {
     var all: [Element] { elements.withLock { $0 } }
 
     func add(_ element: Element) { elements.withLock { $0.append(element) } }
+
+    func removeAll() { elements.withLock { $0 = [] } }
 }
 
 extension FaultProxy {

@@ -3,84 +3,44 @@ import EtcdClientLifecycle
 import EtcdConcurrency
 import EtcdRecipes
 import EtcdSandbox
+import Synchronization
 import TestSupport
 import Testing
 
-/// What the services have seen and done.
-private final class Evidence: Sendable {
-    let states = Log<(revision: Int64, values: [String: Int])>()
-    let terms = Log<Leadership>()
-}
-
-/// A program with a cache, a registration and a leader, behind a proxy of its own.
-private struct Instance {
-    let name: String
-    let proxy: FaultProxy
-    let cache: EtcdCache<Int>
-    let program: Program
-
-    init(_ name: String, _ configuration: EtcdConfiguration, _ evidence: Evidence) throws {
-        self.name = name
-        proxy = try FaultProxy(to: configuration.endpoints[0])
-        var configuration = configuration
-        configuration.endpoints = [proxy.url]
-        let client = try EtcdClient(configuration)
-        let cache = EtcdCache<Int>(client, prefix: "config/", report: { _ in })
-        self.cache = cache
-        let follower = Job {
-            var values: [String: Int] = [:]
-            try await cache.follow { changes in
-                values.merge(changes.updated) { $1 }
-                for name in changes.removed { values[name] = nil }
-                evidence.states.add((changes.revision, values))
-                let snapshot = cache.snapshot
-                evidence.states.add((snapshot.revision, snapshot.values))
-                // Changes are merged meanwhile.
-                try? await Task.sleep(for: .milliseconds(20))
-            }
-        }
-        let registration = EtcdRegistration(
-            client, target: "shop", name: name, address: name, ttl: .seconds(3), report: { _ in })
-        let leader = EtcdLeader(client, name: "election", value: name, ttl: .seconds(3), report: { _ in }) { term in
-            evidence.terms.add(term)
-            while true {
-                try await client.writeFenced(by: term)
-                try await Task.sleep(for: .milliseconds(100))
-            }
-        }
-        program = CallOptions.$leaving.withValue(.timeout(.seconds(60))) {
-            Program(client, [cache, follower, registration, leader])
-        }
-    }
-}
-
-extension EtcdClient {
-    /// Each write has a key of its own, so that etcd's revisions show their order.
-    @discardableResult
-    fileprivate func writeFenced(by term: Leadership) async throws -> Bool {
-        let put = Txn.Operation.put("fenced/\(UInt64.random(in: 0 ... .max))", "\(term.revision)")
-        return try await txn(Txn(if: [term.isLeader], then: [put])).succeeded
-    }
+/// The part of etcd's history in which the deletions of addresses have not been judged yet.
+private struct OpenHistory {
+    var revision: Int64 = 0
+    /// How many leases had expired at its beginning.
+    var expiries = 0
+    /// The addresses that the test itself has removed.
+    var removed: Set<String> = []
 }
 
 /// Disturbs three services at random, and compares what they have seen and done with etcd.
 private struct Fleet {
     let cluster: EtcdCluster
-    let configuration: EtcdConfiguration
     /// The only writer of the configuration. It is never cut off.
     let judge: EtcdClient
     var random: SeededGenerator
     let evidence = Evidence()
+    let secret = Secret()
     var instances: [Instance] = []
     /// The prefix after each of its changes, as etcd has returned it.
     var history: [(revision: Int64, texts: [String: String])] = [(0, [:])]
+    /// The states of the prefix that a restore has undone.
+    var rolledBack: [[String: String]] = []
+    var open = OpenHistory()
     var lastNumber = 0
 
     enum Trouble: CaseIterable {
         case restart, compaction, expiredTokens, cancellation, shutdown, outage, revocation, deletion
+        case longStop, rotation, restore, restoreWithRaisedRevision
     }
 
     mutating func play() async throws {
+        try await judge.userAdd("shop", password: secret.password.withLock { $0 })
+        try await judge.userGrantRole("shop", role: "root")
+        try await openHistory()
         for _ in 0..<3 { instances.append(try start()) }
         try await settle()
         for trouble in Trouble.allCases.shuffled(using: &random) {
@@ -90,6 +50,7 @@ private struct Fleet {
             if !random.once(in: 3) { try await settle() }
         }
         try await settle()
+        try await judgeDeletions()
         for instance in instances { try await stop(instance) }
         for term in evidence.terms.all { #expect(try await !judge.writeFenced(by: term)) }
         judgeStates()
@@ -100,18 +61,19 @@ private struct Fleet {
 
     private mutating func start() throws -> Instance {
         lastNumber += 1
-        return try Instance("pod-\(lastNumber)", configuration, evidence)
+        return try Instance("pod-\(lastNumber)", cluster.members[0].clientURL, secret, evidence)
     }
 
     private mutating func cause(_ trouble: Trouble, at index: Int) async throws {
         let instance = instances[index]
         switch trouble {
-        case .restart:
-            let member = cluster.members[0]
-            await member.terminate(within: .milliseconds(random.number(0...500)))
-            try await member.start()
-            try await cluster.waitUntilHealthy()
-            try await eventually("the judge is connected") { (try? await judge.get(prefix: "none")) != nil }
+        case .restart: try await stopMember(for: .zero)
+        case .longStop:
+            try await settle()
+            try await stopMember(for: Instance.ttl + .seconds(1))
+        case .rotation: try await rotatePassword()
+        case .restore, .restoreWithRaisedRevision:
+            if EtcdCluster.canRestore { try await restore(raisesRevision: trouble != .restore) }
         case .compaction:
             instance.proxy.refuse()
             try await write()
@@ -129,13 +91,87 @@ private struct Fleet {
             try await write()
             if random.once(in: 2) { try await compact() }
             instance.proxy.heal()
-        case .revocation: for pair in try await keys(of: instance) { _ = try? await judge.leaseRevoke(pair.lease) }
-        case .deletion: for pair in try await keys(of: instance) { try await judge.delete(pair.key) }
+        case .revocation:
+            open.removed.insert("shop/" + instance.name)
+            for pair in try await keys(of: instance) { _ = try? await judge.leaseRevoke(pair.lease) }
+        case .deletion:
+            open.removed.insert("shop/" + instance.name)
+            for pair in try await keys(of: instance) { try await judge.delete(pair.key) }
         }
     }
 
-    private func compact() async throws {
-        try await judge.compact(CompactRequest(revision: judge.put("filler", "").header.revision))
+    private mutating func compact() async throws {
+        try await judgeDeletions()
+        try await judge.compact(CompactRequest(revision: open.revision))
+    }
+
+    /// Runs `body`, which restarts the member. The services return when the judge has seen its new beginning.
+    private mutating func restarting(_ body: (Fleet) async throws -> Void) async throws {
+        try await judgeDeletions()
+        try await body(self)
+        try await openHistory()
+        for instance in instances { instance.proxy.heal() }
+    }
+
+    private func cutOffServices() { for instance in instances { instance.proxy.refuse() } }
+
+    private func waitForMember() async throws {
+        try await cluster.waitUntilHealthy()
+        try await eventually("the judge is connected") { (try? await judge.get(prefix: "none")) != nil }
+    }
+
+    private mutating func stopMember(for time: Duration) async throws {
+        let patience = Duration.milliseconds(random.number(0...500))
+        try await restarting { fleet in
+            let member = fleet.cluster.members[0]
+            await member.terminate(within: patience)
+            fleet.cutOffServices()
+            try await Task.sleep(for: time)
+            try await member.start()
+            try await fleet.waitForMember()
+        }
+    }
+
+    /// Changes the password in etcd, and gives it to the services only after they have tried the old one.
+    private mutating func rotatePassword() async throws {
+        try await settle()
+        lastNumber += 1
+        let password = "password-\(lastNumber)"
+        try await judge.userChangePassword("shop", password: password)
+        for instance in instances {
+            let before = instance.knowledge.logins.load(ordering: .relaxed)
+            instance.proxy.cutConnections(.reset)
+            try await eventually("logins are rejected") {
+                instance.knowledge.logins.load(ordering: .relaxed) > before + 3 || !evidence.failures.all.isEmpty
+            }
+        }
+        secret.password.withLock { $0 = password }
+        try #require(evidence.failures.all == [], "a discovery has ended")
+    }
+
+    /// Undoes some writes that all services have seen. Other clients write before the services return.
+    private mutating func restore(raisesRevision: Bool) async throws {
+        try await settle()
+        let snapshot = try await cluster.saveSnapshot(["--user", "root:secret"])
+        let kept = history.count
+        try await write()
+        try await commit([.put("config/undone", "1")])
+        try await judge.put("shop/undone", NamingEndpoint(address: "undone").json)
+        try await waitUntilEqual()
+        try await restarting { fleet in
+            fleet.cutOffServices()
+            let last = try await fleet.judge.put("filler", "").header.revision
+            try await fleet.cluster.restore(snapshot, raisesRevision: raisesRevision)
+            try await fleet.waitForMember()
+            try await fleet.judge.write(past: last)
+            fleet.judgeStates()
+        }
+        rolledBack += history[kept...].map(\.texts)
+        history.removeLast(history.count - kept)
+        try await waitUntilEqual()
+        // Until then, the caches had states of the undone history. The keys of former leaders may be back, too.
+        evidence.states.removeAll()
+        evidence.terms.removeAll()
     }
 
     /// Writes some transactions of several keys, with deletions and typing mistakes. Former leaders try to write, too.
@@ -147,12 +183,20 @@ private struct Fleet {
                 let text = random.once(in: 5) ? "\(lastNumber)x" : "\(lastNumber)"
                 operations.append(random.once(in: 4) ? .delete("config/" + name) : .put("config/" + name, text))
             }
-            let revision = try await judge.txn(Txn(then: operations)).header.revision
-            let pairs = try await judge.get(prefix: "config/", revision: revision).keyValues
-            let texts = pairs.map { (String($0.keyText.dropFirst("config/".count)), $0.valueText) }
-            history.append((revision, Dictionary(uniqueKeysWithValues: texts)))
+            try await commit(operations)
         }
         for term in evidence.terms.all { try await judge.writeFenced(by: term) }
+    }
+
+    private mutating func commit(_ operations: [Txn.Operation]) async throws {
+        let revision = try await judge.txn(Txn(then: operations)).header.revision
+        history.append((revision, try await texts(under: "config/", at: revision)))
+    }
+
+    private func texts(under prefix: String, at revision: Int64 = 0) async throws -> [String: String] {
+        let pairs = try await judge.get(prefix: prefix, revision: revision).keyValues
+        return Dictionary(
+            uniqueKeysWithValues: pairs.map { (String($0.keyText.dropFirst(prefix.count)), $0.valueText) })
     }
 
     /// The registration and the candidacy.
@@ -175,6 +219,7 @@ private struct Fleet {
             try await judge.get(prefix: "shop/").keyValues.map(\.keyText) == names
         }
         let revision = try await judge.put("filler", "").header.revision
+        try await waitUntilEqual()
         for instance in instances {
             try await instance.cache.wait(forRevision: revision)
             let snapshot = instance.cache.snapshot
@@ -186,6 +231,53 @@ private struct Fleet {
         }
     }
 
+    /// Waits until each cache, follower and discovery has what etcd has.
+    private func waitUntilEqual() async throws {
+        let texts = try await texts(under: "config/")
+        // A key with a typing mistake may have any earlier value, which `judgeStates` checks.
+        func isEqual(_ values: [String: Int]) -> Bool {
+            values.filter { texts[$0.key]?.hasSuffix("x") != true } == texts.compactMapValues { Int($0) }
+        }
+        for instance in instances {
+            let knowledge = instance.knowledge
+            try await eventually("the cache of \(instance.name) equals \(texts)") {
+                isEqual(instance.cache.snapshot.values) && isEqual(knowledge.values.withLock { $0 })
+            }
+            try await eventually("\(instance.name) has followed \(texts)") { knowledge.texts.withLock { $0 } == texts }
+            try await eventually("\(instance.name) knows its peers") {
+                let names = try await self.texts(under: "shop/").keys
+                return knowledge.peers.withLock { $0 } == Dictionary(uniqueKeysWithValues: names.map { ($0, $0) })
+            }
+        }
+    }
+
+    private func expiries() async throws -> Int {
+        Int(try #require(try await cluster.members[0].metric("etcd_debugging_server_lease_expired_total")))
+    }
+
+    private mutating func openHistory() async throws {
+        let expiries = try await expiries()
+        open = OpenHistory(revision: try await judge.put("shop-end", "").header.revision, expiries: expiries)
+    }
+
+    /// Expects an expired lease for each deletion of a living service's address. The history does not name the cause
+    /// of a deletion, but etcd counts the expiries.
+    private mutating func judgeDeletions() async throws {
+        let past = open
+        try await openHistory()
+        let end = open.revision
+        let living = Set(instances.map { "shop/" + $0.name }).subtracting(past.removed)
+        var deleted: [String] = []
+        try await judge.watch(prefix: "shop", startRevision: past.revision + 1) { watch in
+            while case let update = try await watch.next(), update.revision < end {
+                deleted += update.events.filter { $0.kind == .delete }.map(\.keyValue.keyText).filter(living.contains)
+            }
+        }
+        // An expiry is counted a moment after its deletions.
+        if try await deleted.count > expiries() - past.expiries { try await Task.sleep(for: .seconds(1)) }
+        #expect(try await deleted.count <= expiries() - past.expiries, "\(deleted) were deleted without an expiry")
+    }
+
     private func judgeStates() {
         for state in evidence.states.all {
             let past = history.filter { $0.revision <= state.revision }.map(\.texts)
@@ -194,7 +286,9 @@ private struct Fleet {
                 let found = state.values[name]
                 var allowed = [texts[name].flatMap { Int($0) }]
                 // The cache keeps the last good value that it has seen, and an outage can hide some from it.
-                if texts[name]?.hasSuffix("x") == true { allowed += past.map { $0[name].flatMap { Int($0) } } }
+                if texts[name]?.hasSuffix("x") == true {
+                    allowed += (past + rolledBack).map { $0[name].flatMap { Int($0) } }
+                }
                 #expect(allowed.contains(found), "\(name) at revision \(state.revision), where etcd has \(texts)")
             }
         }
@@ -210,9 +304,7 @@ extension OnClusters {
         func random(seed: UInt64) async throws {
             try await OnClusters.withLogins(tokenTTL: "5s") { cluster, configuration in
                 try await withEtcdClient(configuration) { judge in
-                    var fleet = Fleet(
-                        cluster: cluster, configuration: configuration, judge: judge,
-                        random: SeededGenerator(seed: seed))
+                    var fleet = Fleet(cluster: cluster, judge: judge, random: SeededGenerator(seed: seed))
                     try await fleet.play()
                 }
             }

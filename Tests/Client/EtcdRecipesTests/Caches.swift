@@ -1,6 +1,7 @@
 import EtcdClient
 import EtcdRecipes
 import EtcdSandbox
+import Foundation
 import Synchronization
 import TestSupport
 import Testing
@@ -79,6 +80,53 @@ extension OnClusters {
                 try await writer.delete(prefix + "b")
                 try await cache.wait(forRevision: writer.put(prefix + "a", json: Limits(rate: 4)).header.revision)
                 #expect(cache["a"]?.rate == 4 && cache.snapshot.undecodable.isEmpty)
+            }
+        }
+
+        @Test("A cache and pages read a prefix under any limit that the largest value fits", arguments: [5200, 60_000])
+        func responseLimit(bytes: Int) async throws {
+            var configuration = try EtcdConfiguration(url: TestCluster.current.endpoints[0])
+            configuration.maxCallRecvMsgSize = bytes
+            try await withEtcdClient(configuration) { client in
+                // Small values first, so that the pages have grown when the large ones come.
+                for number in 100..<400 {
+                    try await client.put(prefix + "\(number)", String(repeating: "x", count: number < 300 ? 1 : 5000))
+                }
+                let cache = EtcdCache<Int>(client, prefix: prefix, report: { Issue.record($0) }, decode: { $0.count })
+                async let _: Void = cache.run()
+                try await cache.waitUntilReady()
+                #expect(cache.snapshot.values.count == 300 && cache["399"] == 5000)
+                var sizes: [Int] = []
+                for try await page in client.pages(prefix: prefix, size: 200) { sizes.append(page.keyValues.count) }
+                #expect(sizes == [200, 100])
+            }
+        }
+
+        @Test(
+            "Each value is decoded as if it were alone, whatever its neighbours are",
+            arguments: 1...3 as ClosedRange<UInt64>)
+        func neighbours(seed: UInt64) async throws {
+            var random = SeededGenerator(seed: seed)
+            let mistakes = [
+                ["1,2", "[3", "4]"], ["1,2", ""], [#""a"#, #"b""#, "1,2"], [#""a\""#, #"b""#, "1,2"], ["1]", "[2"],
+                [#"{"a":1"#, #""b":2}"#, "1,2"], [#"["]""#, #""["]"#, "1,2"], [" "], ["1,"], ["1 2"], ["\u{FEFF}1"],
+                ["\\"],
+            ]
+            let good = ["1", " 2\r\n", "null", #""a,]\"\\""#, #"{"a":[1,{"b":"}"}]}"#, "[]"]
+            try await withEtcdClient(EtcdConfiguration(url: TestCluster.current.endpoints[0])) { client in
+                for (round, mistake) in ([[]] + mistakes).enumerated() {
+                    var texts = (0..<20).map { _ in good[random.number(0...good.count - 1)] }
+                    texts.insert(contentsOf: mistake, at: random.once(in: 3) ? 20 : random.number(0...20))
+                    let names = texts.indices.map { "\(100 + $0)" }
+                    let folder = "\(prefix)\(round)/"
+                    try await client.txn(Txn(then: zip(names, texts).map { .put(folder + $0, $1) }))
+                    let cache = EtcdCache<NamingMetadata>(client, prefix: folder, report: { _ in })
+                    async let _: Void = cache.run()
+                    try await cache.waitUntilReady()
+                    let alone = texts.map { try? JSONDecoder().decode(NamingMetadata.self, from: Data($0.utf8)) }
+                    #expect(names.map { cache[$0] } == alone, "\(texts)")
+                    #expect(names.map { cache.snapshot.undecodable[$0] != nil } == alone.map { $0 == nil })
+                }
             }
         }
 

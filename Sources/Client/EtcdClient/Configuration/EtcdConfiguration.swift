@@ -21,9 +21,11 @@ public struct EtcdConfiguration: Sendable {
     /// The time limit for a call with all its attempts; nil for no limit.
     public var requestTimeout: Duration?
     /// The user name to log in with.
-    public var username: String?
+    public var username: String? { didSet { currentLogin = nil } }
     /// The user's password.
-    public var password: String?
+    public var password: String? { didSet { currentLogin = nil } }
+    /// Reads the user name and the password again from where they came from; nil if the program has set them.
+    package var currentLogin: (@Sendable () -> Credentials?)?
     /// A token to use instead of username and password; it is never renewed.
     public var token: String?
     /// Reject clusters with a server that is more than one minor version older than this library's API.
@@ -157,6 +159,6 @@ extension EtcdConfiguration {
         if let credentials { return credentials }
         if let token, !token.isEmpty { return { .token(token) } }
         guard let username, !username.isEmpty, let password else { return nil }
-        return { .user(name: username, password: password) }
+        return { [currentLogin] in currentLogin?() ?? .user(name: username, password: password) }
     }
 }

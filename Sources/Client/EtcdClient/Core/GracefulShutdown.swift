@@ -26,9 +26,9 @@ extension EtcdClient {
 
     /// Runs `body`, and cancels it when a graceful shutdown begins.
     package func cancellingAtShutdown<Result: Sendable>(
-        _ body: @escaping @Sendable () async throws -> Result
+        if isWanted: Bool = true, _ body: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
-        guard let shutdownObserver else { return try await body() }
+        guard isWanted, let shutdownObserver else { return try await body() }
         return try await shutdownObserver.untilGracefulShutdown(body)
     }
 

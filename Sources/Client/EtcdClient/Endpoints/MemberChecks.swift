@@ -13,6 +13,12 @@ final class MemberChecks: Sendable {
         var token: String?
     }
 
+    /// A step of the regular check of a stream's member.
+    enum Event {
+        case began
+        case ended(isStalled: Bool)
+    }
+
     private struct Way: Hashable {
         var endpoint: EtcdEndpoint
         var connection: UInt64?
@@ -26,7 +32,7 @@ final class MemberChecks: Sendable {
 
     static let interval = Duration.seconds(2)
     /// How long the member of a stream may hold the read.
-    private static let patience = Duration.seconds(3)
+    static let patience = Duration.seconds(3)
     private let transport: (any ClientTransport)?
     private let settings: ClientSettings
     /// Many streams can share a connection, and one check is enough for them.
@@ -43,12 +49,14 @@ final class MemberChecks: Sendable {
     ///
     /// - Returns: the endpoint of that other member; nil if the task is cancelled.
     func betterEndpoint(
-        than stream: RPCCall, reader: () -> Reader, among endpoints: () -> [EtcdEndpoint]
+        than stream: RPCCall, reader: () -> Reader, among endpoints: () -> [EtcdEndpoint], noting note: (Event) -> Void
     ) async -> EtcdEndpoint? {
         var better: EtcdEndpoint?
         while transport != nil, (try? await Task.sleep(for: Self.interval)) != nil {
             let way = Way(endpoint: stream.endpoint, connection: stream.connectionNumber, isOfStream: true)
+            note(.began)
             let isStalled = await shared(way) { await serves(stream, reader()) } == false
+            note(.ended(isStalled: isStalled))
             // After an election, the stream's member has had one interval to hear of the new leader.
             if isStalled, let better { return better }
             // A load balancer may lead a new connection to another member.

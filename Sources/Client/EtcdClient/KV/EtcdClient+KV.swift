@@ -9,7 +9,8 @@ extension EtcdClient {
     /// Writes a key.
     @discardableResult
     public func put(_ request: PutRequest, options: CallOptions = .default) async throws(EtcdError) -> PutResponse {
-        namespace.outer(try await perform(.put, namespace.inner(request), options))
+        if fence?.term != nil { return try await putBehindFence(request, options) }
+        return namespace.outer(try await perform(.put, namespace.inner(request), options))
     }
 
     /// Deletes a key or a range.
@@ -17,7 +18,8 @@ extension EtcdClient {
     public func delete(
         _ request: DeleteRequest, options: CallOptions = .default
     ) async throws(EtcdError) -> DeleteResponse {
-        namespace.outer(try await perform(.delete, namespace.inner(request), options))
+        if fence?.term != nil { return try await deleteBehindFence(request, options) }
+        return namespace.outer(try await perform(.delete, namespace.inner(request), options))
     }
 
     /// Discards old revisions; fails with `compacted` if that has already been done.

@@ -9,6 +9,7 @@ extension EtcdClient {
     ///
     /// There is at least one page; it is empty if there are no keys. The revision in the header of each page is the one
     /// that is read, so a watch can start at the next. If it is compacted in the meantime, the sequence throws `compacted`.
+    /// A page that exceeds ``EtcdConfiguration/maxCallRecvMsgSize`` is read with several requests.
     ///
     /// - Parameters:
     ///   - prefix: The beginning of the keys; empty for all keys.
@@ -64,8 +65,7 @@ public struct KeyPages: AsyncSequence, Sendable {
         public mutating func next() async throws(EtcdError) -> GetResponse? {
             guard !isOver else { return nil }
             // Read one pair more than the page has, which shows whether there are others.
-            while read.count <= size, let request = pages.request {
-                let response = try await client.get(request, options: options)
+            while read.count <= size, let response = try await client.getPage(of: &pages, options) {
                 header = response.header
                 read += pages.take(response)
             }

@@ -57,7 +57,7 @@ extension EtcdError {
         ).ofRead
     }
 
-    fileprivate static func olderState(_ revision: Int64, after newer: Int64) -> EtcdError {
+    static func olderState(_ revision: Int64, after newer: Int64) -> EtcdError {
         EtcdError(
             .otherCluster,
             "the cluster has an older state than before, as after a restore: revision \(revision) after \(newer)",

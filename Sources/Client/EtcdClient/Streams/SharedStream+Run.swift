@@ -194,7 +194,8 @@ extension SharedStream {
     private func leaveStalledMember(_ rpc: RPCCall, _ core: ClientCore) async {
         let better = await core.checks.betterEndpoint(
             than: rpc, reader: { .init(key: state.withLock { $0.machine.readableKey }, token: core.tokens.present) },
-            among: { core.endpoints + core.reserves })
+            among: { core.endpoints + core.reserves },
+            noting: { event in state.withLock { $0.pulse.take(event, now: .now) } })
         guard let better, !Task.isCancelled else { return }
         core.prefer(better)
         cut.set()
@@ -227,6 +228,7 @@ extension SharedStream {
             }
             let (refused, needsStep, answering, isOlder) = state.withLock { state in
                 let answering = state.hasAnswered ? nil : state.endpoint
+                if !state.hasAnswered { state.connections += 1 }
                 state.hasAnswered = true
                 let refused = responses.flatMap { state.deliver(state.machine.take($0, now: .now)) }
                 return (refused, state.machine.needsStep, answering, state.machine.history.missing != nil)
@@ -296,6 +298,7 @@ extension SharedStream.State {
         token = nil
         hasAnswered = false
         hasEndedWell = false
+        pulse = MemberPulse()
     }
 
     /// The commands to send.
@@ -315,7 +318,7 @@ extension SharedStream.State {
 
 extension EtcdError {
     /// Whether a response may have been too large. A gateway or proxy reports that in the same words as a large request.
-    fileprivate var mayBeAboutResponseSize: Bool {
+    var mayBeAboutResponseSize: Bool {
         code == .responseTooLarge || (code == .requestTooLarge && isFromServer)
     }
 

@@ -20,6 +20,9 @@ final class SharedStream<Machine: SharedStreamMachine>: Sendable {
         var hasAnswered = false
         /// Whether the server has ended it normally.
         var hasEndedWell = false
+        var pulse = MemberPulse()
+        /// How many of the streams that were opened have received anything.
+        var connections = 0
     }
 
     let call: Call

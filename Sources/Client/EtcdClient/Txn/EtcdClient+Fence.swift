@@ -17,16 +17,47 @@ extension EtcdClient {
             cancelsCalls: cancelsCalls)
     }
 
+    /// The same client for a leader: no put, delete or transaction writes unless `fence` holds, and the term lasts.
+    ///
+    /// - Parameters:
+    ///   - fence: a condition about a key in the client's namespace.
+    ///   - isOver: whether the term is known to be over. After a restore, the fence of such a term can hold again.
+    package func fenced(
+        by fence: Compare, of cluster: UInt64, until isOver: @escaping @Sendable () -> Bool
+    ) -> EtcdClient {
+        let condition = Compare(.key(namespace.inner(fence.range.key)), fence.relation, fence.operand)
+        let fence = WriteFence(condition: condition, cluster: cluster, term: WriteFence.Term(isOver: isOver))
+        return EtcdClient(core: core, pin: pin, namespace: namespace, fence: fence, cancelsCalls: cancelsCalls)
+    }
+
+    /// Writes a key in a transaction, because only that can have a condition.
+    func putBehindFence(_ request: PutRequest, _ options: CallOptions) async throws(EtcdError) -> PutResponse {
+        let response = try await txn(Txn(then: [.put(request)]), options: options)
+        guard case .put(var put)? = response.responses.first else { throw .noAnswerInside }
+        put.header = response.header
+        return put
+    }
+
+    /// Deletes keys in a transaction.
+    func deleteBehindFence(_ request: DeleteRequest, _ options: CallOptions) async throws(EtcdError) -> DeleteResponse {
+        let response = try await txn(Txn(then: [.delete(request)]), options: options)
+        guard case .delete(var delete)? = response.responses.first else { throw .noAnswerInside }
+        delete.header = response.header
+        return delete
+    }
+
     /// Executes a writing transaction if the fence holds.
     func carryOut(
         _ txn: Txn, behind fence: WriteFence, _ options: CallOptions
     ) async throws(EtcdError) -> TxnResponse {
+        if fence.term?.isOver() == true { throw .termIsOver }
         let form = FencedTxn(txn, fence.condition)
         do throws(EtcdError) {
             return try fence.checked(try form.answer(in: try await perform(.txn, form.whole, options)), to: txn)
         } catch {
             // The fence adds one comparison or operation, which may exceed the server's limit.
-            guard error.code == .tooManyOperations, error.outcome == .refused, !options.isDivisible else { throw error }
+            let mayGoAlone = !options.isDivisible && fence.term == nil
+            guard error.code == .tooManyOperations, error.outcome == .refused, mayGoAlone else { throw error }
         }
         // Without a read, a member responds from its own data, which may be outdated.
         let look = Txn(if: [fence.condition], then: [.get(GetRequest(fence.condition.range))])
@@ -40,6 +71,12 @@ struct WriteFence: Sendable {
     let condition: Compare
     /// The id of the expected cluster; 0 for any.
     let cluster: UInt64
+    /// A leader's term, in which no write is sent without the condition; nil for other fences.
+    var term: Term?
+
+    struct Term: Sendable {
+        let isOver: @Sendable () -> Bool
+    }
 
     /// The response to a transaction, from the expected cluster.
     fileprivate func checked(_ answer: TxnResponse, to txn: Txn) throws(EtcdError) -> TxnResponse {
@@ -124,6 +161,9 @@ extension Compare.Relation {
 extension EtcdError {
     fileprivate static let fenced = EtcdError(
         .fenced, "the condition for writing is no longer true", outcome: .refused, method: "Txn")
+
+    fileprivate static let termIsOver = EtcdError(
+        .fenced, "the leader's term is over", outcome: .notSent, method: "Txn")
 
     fileprivate static let noAnswerInside = EtcdError(
         .protocolError, "the response to a transaction lacks a part", outcome: .unknown, method: "Txn")

@@ -12,7 +12,8 @@ extension EtcdClient {
     ///
     /// The first events are all existing pairs; there may be none. After that, the events of each revision come together.
     /// If a watch cannot continue, because its next revision was compacted or the cluster was restored, the keys are read
-    /// again and compared: `body` gets the differences, deletions included.
+    /// again and compared: `body` gets the differences, deletions included. Only a comparison reveals every restore, so
+    /// there is also one after each reconnection: within five seconds, but at most once a minute.
     ///
     /// With `EtcdClientLifecycle`, it returns at a graceful shutdown, also before its first read.
     ///
@@ -26,119 +27,108 @@ extension EtcdClient {
     public func follow(
         prefix: some EtcdBytes, options: CallOptions = .default, _ body: ([WatchEvent]) async throws -> Void
     ) async throws {
-        try await follow(.prefix(prefix.etcdBytes), options, isLoop: true, body)
+        var follower = RangeFollower(self, .prefix(prefix.etcdBytes), options: options)
+        follower.endsAtShutdown = true
+        var known = FollowedKeys()
+        try await follower.run(&known, body)
     }
 
-    /// Follows a range while `body` reads the events as updates, which have no revision.
+    /// Runs `feed` while `body` reads its events as updates, which have no revision.
     ///
-    /// `body` starts after the first read, or at a graceful shutdown.
-    package func following<Result>(
-        _ range: KeyRange, _ body: (WatchStream) async throws -> Result
+    /// `body` starts with the first events, or at a graceful shutdown.
+    package func streaming<Result>(
+        _ feed: @escaping @Sendable (_ deliver: ([WatchEvent]) async -> Void) async throws -> Void,
+        to body: (WatchStream) async throws -> Result
     ) async throws -> Result {
-        let (buffer, taken) = (StreamBuffer<WatchUpdate>(.all(limit: 1), label: "watch"), Signal())
+        let buffer = StreamBuffer<WatchUpdate>(.all(limit: 1), label: "watch")
+        let taken = Signal()
         return try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
+                defer { buffer.end(.cancelled("watch")) }
                 do {
-                    try await self.follow(range, .default, isLoop: false) { events in
+                    try await feed { events in
                         let update = WatchUpdate(revision: 0, events: events, header: ResponseHeader())
                         if buffer.add([update]) { await taken.wait() }
                     }
-                } catch { buffer.end(error as? EtcdError ?? .cancelled("watch")) }
+                } catch let error as EtcdError { buffer.end(error) }
             }
             defer { group.cancelAll() }
-            let stream = WatchStream(buffer: buffer, release: { taken.set() }, askProgress: {})
+            let stream = WatchStream(
+                buffer: buffer, release: { taken.set() }, askProgress: {}, contact: { StreamContact() })
             return try await endingLoops(over: buffer) {
                 try await buffer.waitForFirst(isLoop: true)
                 return try await body(stream)
             }
         }
     }
+}
 
-    /// - Parameter isLoop: whether it returns on the graceful shutdown of a service.
-    private func follow(
-        _ range: KeyRange, _ options: CallOptions, isLoop: Bool, _ body: ([WatchEvent]) async throws -> Void
-    ) async throws {
-        var options = options
-        (options.deadline, options.timeout) = (options.end, nil)
-        var known = FollowedKeys()
-        var isFirst = true
-        while true {
-            let reading: FollowedKeys.Reading
-            do {
-                reading = try await read(KeyPages(self, range, size: 1000, options: options), known, isLoop: isLoop)
-            } catch let error as EtcdError where error.endsHistory {
-                continue
-            } catch let error as EtcdError where error.code == .cancelled && isLoop && isShuttingDown {
-                return
-            }
-            known = reading.keys
-            if isFirst || !reading.events.isEmpty { try await body(reading.events) }
-            isFirst = false
-            var request = WatchRequest(range, startRevision: reading.revision + 1, createdNotify: true)
-            request.checksContinuity = true
-            // An error of `body` may look like one of the watch.
-            var failure: (any Error)?
-            do {
-                return try await watch(request, options, isLoop: isLoop) { watch in
-                    while let update = try await watch.next(isLoop: isLoop) {
-                        if update.events.isEmpty { continue }
-                        known.take(update.events)
-                        do { try await body(update.events) } catch {
-                            failure = error
-                            throw error
-                        }
-                    }
-                }
-            } catch let error as EtcdError where failure == nil && error.endsHistory {
-                if error.code == .otherCluster { known.doubtAll() }
-            }
+extension RangeFollower {
+    /// Follows the range, and reports the differences from the known keys as events.
+    ///
+    /// If nothing is known yet, the first call also happens without events.
+    package func run(_ known: inout FollowedKeys, _ body: ([WatchEvent]) async throws -> Void) async throws {
+        // An error of `body` may look like one that the loop recovers from.
+        struct BodyFailure: Error { let error: any Error }
+        func tell(_ events: [WatchEvent]) async throws {
+            do { try await body(events) } catch { throw BodyFailure(error: error) }
         }
-    }
-
-    private func read(_ pages: KeyPages, _ known: FollowedKeys, isLoop: Bool) async throws -> FollowedKeys.Reading {
-        guard isLoop else { return try await known.read(pages) }
-        return try await cancellingAtShutdown { try await known.read(pages) }
+        var keys = known
+        defer { known = keys }
+        do {
+            try await run { scan in
+                let isFirst = keys.digests == nil
+                let (events, revision) = try await keys.read(scan)
+                if isFirst || !events.isEmpty { try await tell(events) }
+                return revision
+            } take: { update in
+                keys.take(update.events)
+                try await tell(update.events)
+            }
+        } catch let failure as BodyFailure {
+            throw failure.error
+        }
     }
 }
 
 /// The keys that a follower has been told of.
-private struct FollowedKeys {
-    /// The revision at which each was written; 0 if it must be reported again.
-    var revisions: [[UInt8]: Int64] = [:]
+package struct FollowedKeys: Sendable {
+    /// A hash of each pair; nil before the first read. After a restore, the same revision can have another value.
+    fileprivate var digests: [[UInt8]: Int]?
 
-    /// All keys at one revision.
-    struct Reading {
-        let keys: FollowedKeys
-        /// What is different from the keys that were known.
-        let events: [WatchEvent]
-        let revision: Int64
-    }
+    package init() {}
 
-    func read(_ pages: KeyPages) async throws(EtcdError) -> Reading {
+    /// Reads all keys, and returns their differences from the known ones. After an error, the known keys are unchanged.
+    fileprivate mutating func read(_ scan: RangeScan) async throws -> (events: [WatchEvent], revision: Int64) {
+        let known = digests ?? [:]
+        var scan = scan
         var events: [WatchEvent] = []
-        var found: [[UInt8]: Int64] = [:]
-        var revision: Int64 = 0
-        var iterator = pages.makeAsyncIterator()
-        while let page = try await iterator.next() {
-            revision = page.header.revision
-            for pair in page {
-                found[pair.key] = pair.modRevision
-                if revisions[pair.key] != pair.modRevision { events.append(WatchEvent(kind: .put, keyValue: pair)) }
+        var found: [[UInt8]: Int] = [:]
+        while let pairs = try await scan.next() {
+            for pair in pairs {
+                let digest = pair.digest
+                found[pair.key] = digest
+                if known[pair.key] != digest { events.append(WatchEvent(kind: .put, keyValue: pair)) }
             }
         }
-        let gone = revisions.keys.filter { found[$0] == nil }.sorted { $0.lexicographicallyPrecedes($1) }
-        let deletions = gone.map { WatchEvent(deleted: $0, at: revision) }
-        return Reading(keys: FollowedKeys(revisions: found), events: deletions + events, revision: revision)
+        digests = found
+        let gone = known.keys.filter { found[$0] == nil }.sorted { $0.lexicographicallyPrecedes($1) }
+        return (gone.map { WatchEvent(deleted: $0, at: scan.revision) } + events, scan.revision)
     }
 
-    mutating func take(_ events: [WatchEvent]) {
-        for event in events {
-            revisions[event.keyValue.key] = event.kind == .delete ? nil : event.keyValue.modRevision
-        }
+    fileprivate mutating func take(_ events: [WatchEvent]) {
+        for event in events { digests?[event.keyValue.key] = event.kind == .delete ? nil : event.keyValue.digest }
     }
+}
 
-    /// Another cluster can have other values at the same revisions.
-    mutating func doubtAll() { revisions = revisions.mapValues { _ in 0 } }
+extension KeyValue {
+    fileprivate var digest: Int {
+        var hasher = Hasher()
+        hasher.combine(modRevision)
+        hasher.combine(lease)
+        value.withUnsafeBytes { hasher.combine(bytes: $0) }
+        return hasher.finalize()
+    }
 }
 
 extension WatchEvent {
@@ -147,9 +137,4 @@ extension WatchEvent {
             kind: .delete,
             keyValue: KeyValue(key: key, value: [], createRevision: 0, modRevision: revision, version: 0, lease: 0))
     }
-}
-
-extension EtcdError {
-    /// Whether a watch has ended because the revisions that it needs no longer exist.
-    package var endsHistory: Bool { code == .compacted || code == .otherCluster }
 }

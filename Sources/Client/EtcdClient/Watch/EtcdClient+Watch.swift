@@ -52,7 +52,8 @@ extension EtcdClient {
                 }
                 if !tellsOfCreation { _ = try await buffer.next {} }
                 let watch = WatchStream(
-                    buffer: buffer, release: { stream.release(number) }, askProgress: { stream.requestProgress() })
+                    buffer: buffer, release: { stream.release(number) }, askProgress: { stream.requestProgress() },
+                    contact: { stream.contact })
                 return try await body(watch)
             }
         }
@@ -87,6 +88,7 @@ public struct WatchStream: AsyncSequence, Sendable {
     let buffer: StreamBuffer<WatchUpdate>
     let release: @Sendable () -> Void
     let askProgress: @Sendable () -> Void
+    let contact: @Sendable () -> StreamContact
 
     /// The next update.
     public func next() async throws(EtcdError) -> WatchUpdate { try await buffer.next(caughtUp: release) }

@@ -23,6 +23,8 @@ package struct WatchStreamMachine: SharedStreamMachine {
         var wasCreated = false
         /// Notifications up to this revision may be from before the server had the watch, and say nothing about it.
         var doubtsProgressUpTo: Int64 = 0
+        /// How many of these notifications may still come.
+        var doubtfulNotifications = 0
         var createBy: ContinuousClock.Instant?
         var endBy: ContinuousClock.Instant?
     }
@@ -177,6 +179,7 @@ package struct WatchStreamMachine: SharedStreamMachine {
             if !watch.wantsParts { hasAskedForWhole = true }
             watches[number]?.place = .creating
             watches[number]?.doubtsProgressUpTo = progress.unanswered > 0 ? .max : 0
+            watches[number]?.doubtfulNotifications = progress.unanswered
             created.append(number)
         }
         toCreate = []
@@ -252,6 +255,10 @@ package struct WatchStreamMachine: SharedStreamMachine {
         var deliveries: [Delivery] = []
         for number in numbers.values.sorted() {
             guard let watch = watches[number] else { continue }
+            let isDoubtful = watch.doubtfulNotifications > 0 && revision <= watch.doubtsProgressUpTo
+            watches[number]?.doubtfulNotifications = max(watch.doubtfulNotifications - 1, 0)
+            // Whoever saves such a position would skip events.
+            if revision >= watch.state.next, isDoubtful || watch.state.isAmidAnswer { continue }
             let isProof = progress.isReliable && revision > watch.doubtsProgressUpTo && !watch.state.isAmidAnswer
             if isProof { watches[number]?.state.confirm(upTo: revision) }
             if !update.isOnlyPosition || isProof && watch.request.reportsPosition {

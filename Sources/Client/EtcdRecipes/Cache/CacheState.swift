@@ -2,33 +2,39 @@ import EtcdClient
 
 /// What a cache knows of its prefix.
 struct CacheContents<Value: Sendable>: Sendable {
-    /// What a key has become.
-    enum Entry: Sendable {
-        case value(Value, digest: Int)
-        case undecodable(UndecodableValue, digest: Int)
-        case deleted
-    }
-
     var snapshot = EtcdCache<Value>.Snapshot()
-    /// A hash of the bytes of each key in etcd. Revisions would not show every difference after a restore.
+    /// The digest of each key in etcd.
     private(set) var digests: [String: Int] = [:]
 
+    /// Sizes the tables once, because growing them would hash all names again.
+    mutating func reserve(_ count: Int) {
+        digests.reserveCapacity(count)
+        snapshot.values.reserveCapacity(count)
+    }
+
     /// - Parameter changes: gets the difference; nil if nobody needs it.
-    mutating func apply(_ entry: Entry, to name: String, noting changes: inout EtcdCache<Value>.Changes?) {
-        switch entry {
-        case .value(let value, let digest):
-            digests[name] = digest
-            snapshot.values[name] = value
-            if !snapshot.undecodable.isEmpty { snapshot.undecodable[name] = nil }
-            changes?.updated[name] = value
-        case .undecodable(let error, let digest):
-            digests[name] = digest
-            snapshot.undecodable[name] = error
-        case .deleted:
-            digests[name] = nil
-            snapshot.undecodable[name] = nil
-            if snapshot.values.removeValue(forKey: name) != nil { changes?.removed.insert(name) }
+    mutating func apply(_ page: DecodedPage<Value>, noting changes: inout EtcdCache<Value>.Changes?) {
+        for key in page.keys { digests[key.name] = key.digest }
+        Self.store(page, in: &snapshot.values)
+        if !snapshot.undecodable.isEmpty { for key in page.keys { snapshot.undecodable[key.name] = nil } }
+        if var noted = changes.take() {
+            Self.store(page, in: &noted.updated)
+            changes = noted
         }
+        for (key, error) in page.undecodable {
+            digests[key.name] = key.digest
+            snapshot.undecodable[key.name] = error
+        }
+    }
+
+    mutating func remove(_ name: String, noting changes: inout EtcdCache<Value>.Changes?) {
+        digests[name] = nil
+        snapshot.undecodable[name] = nil
+        if snapshot.values.removeValue(forKey: name) != nil { changes?.removed.insert(name) }
+    }
+
+    private static func store(_ page: DecodedPage<Value>, in values: inout [String: Value]) {
+        for index in 0..<page.keys.count { values.updateValue(page.values[index], forKey: page.keys[index].name) }
     }
 }
 
@@ -71,16 +77,16 @@ struct CacheState<Value: Sendable>: Sendable {
     /// Takes the result of a read.
     mutating func replace(with contents: CacheContents<Value>, _ changes: Changes?) {
         self.contents = contents
-        isReading = false
         announce(changes)
     }
 
     /// Takes all changes of one revision.
-    mutating func apply(_ entries: [(name: String, entry: CacheContents<Value>.Entry)], at revision: Int64) {
+    mutating func apply(_ written: DecodedPage<Value>, deleted: [String], at revision: Int64) {
         // The changes up to a confirmed revision cancel each other out.
         guard revision > contents.snapshot.revision else { return }
         var changes = untold.isEmpty ? nil : Changes()
-        for (name, entry) in entries { contents.apply(entry, to: name, noting: &changes) }
+        for name in deleted { contents.remove(name, noting: &changes) }
+        contents.apply(written, noting: &changes)
         contents.snapshot.revision = revision
         announce(changes)
     }

@@ -3,29 +3,33 @@ import EtcdConcurrency
 import Synchronization
 
 extension EtcdCache {
-    private typealias Entry = CacheContents<Value>.Entry
-    /// The keys of a page. An unchanged one has no entry.
-    private typealias Page = [(name: String, entry: Entry?)]
+    /// One page of a read.
+    private struct Page {
+        let changed: DecodedPage<Value>
+        /// The names whose values the cache has already.
+        let unchanged: [String]
+    }
 
     /// Reads the prefix and keeps it up to date, until the task is cancelled or a graceful shutdown begins.
     ///
-    /// After a compaction, a restore or an error, it reads the prefix again. The values can still be read after it has
-    /// returned.
+    /// After a compaction or an error, it reads the prefix again. After a reconnection, it does so within five seconds, but
+    /// at most once a minute, because the cluster may have been restored. The values can still be read after it has returned.
     ///
     /// - Throws: `EtcdError` if the client is closed, if etcd denies access from the start, or if the cache runs already.
     public func run() async throws {
         guard state.withLock({ $0.start() }) else {
             throw EtcdError.configuration("the cache runs already; call run() in one task only")
         }
-        let loop = ServiceLoop(client, report: report)
+        let loop = ServiceLoop(client, board: board, report: report)
+        let follower = loop.follower(of: .prefix(prefix))
         do {
             try await loop.run {
-                do {
-                    let revision = try await self.read()
+                try await follower.run { scan in
+                    let revision = try await self.read(scan)
                     loop.noteAccess()
-                    try await self.watch(after: revision)
-                } catch let error as EtcdError where error.endsHistory {
-                    // This is routine, and the next read shows what was missed.
+                    return revision
+                } take: { update in
+                    self.take(update)
                 }
             }
             state.withLock { $0.stop(.success(())) }
@@ -36,24 +40,27 @@ extension EtcdCache {
     }
 
     /// Reads all keys, and replaces the contents in one step.
-    private func read() async throws -> Int64 {
+    private func read(_ scan: RangeScan) async throws -> Int64 {
         let known = state.withLock { state in
             state.isReading = true
             return state.contents
         }
+        defer { state.withLock { $0.isReading = false } }
+        let isFirst = known.snapshot.revision == 0
         var contents = known
-        var changes = known.snapshot.revision > 0 ? Changes() : nil
-        var missing = Set(known.digests.keys)
+        var changes = isFirst ? nil : Changes()
+        var found: [String] = []
         var problems: [UndecodableValue] = []
-        let revision = try await decodePages(after: known) { page in
-            for (name, entry) in page {
-                missing.remove(name)
-                guard let entry else { continue }
-                if case .undecodable(let problem, _) = entry { problems.append(problem) }
-                contents.apply(entry, to: name, noting: &changes)
-            }
+        let revision = try await decodePages(scan, after: known) { page, total in
+            // The number comes from the server.
+            if isFirst { contents.reserve(min(max(total, 0), 1 << 20)) }
+            contents.apply(page.changed, noting: &changes)
+            problems += page.changed.undecodable.map(\.error)
+            if !isFirst { found += page.unchanged + page.changed.names }
         }
-        for name in missing { contents.apply(.deleted, to: name, noting: &changes) }
+        if !isFirst, found.count != contents.digests.count {
+            for name in Set(known.digests.keys).subtracting(found) { contents.remove(name, noting: &changes) }
+        }
         contents.snapshot.revision = revision
         for problem in problems { report(problem) }
         state.withLock { [contents, changes] in $0.replace(with: contents, changes) }
@@ -62,51 +69,53 @@ extension EtcdCache {
 
     /// Decoding takes most of the time, so up to four pages are decoded at once. Only their bytes are in memory.
     ///
+    /// - Parameter take: gets each page, and the number of keys in all pages.
     /// - Returns: the revision of the pages.
-    private func decodePages(after known: CacheContents<Value>, _ take: (Page) -> Void) async throws -> Int64 {
+    private func decodePages(
+        _ scan: RangeScan, after known: CacheContents<Value>, _ take: (Page, _ total: Int) -> Void
+    ) async throws -> Int64 {
         try await withThrowingTaskGroup(of: Page.self) { group in
-            var revision: Int64 = 0
+            var scan = scan
             var count = 0
-            for try await page in client.pages(prefix: prefix) {
-                revision = page.header.revision
-                group.addTask { self.decodePage(page.keyValues, after: known) }
+            while let pairs = try await scan.next() {
+                group.addTask { self.decodePage(pairs, after: known) }
                 count += 1
-                if count >= 4, let decoded = try await group.next() { take(decoded) }
+                if count >= 4, let decoded = try await group.next() { take(decoded, scan.count) }
             }
-            for try await decoded in group { take(decoded) }
-            return revision
+            for try await decoded in group { take(decoded, scan.count) }
+            return scan.revision
         }
     }
 
     private func decodePage(_ pairs: [KeyValue], after known: CacheContents<Value>) -> Page {
-        pairs.map { pair in
-            let name = name(of: pair)
-            let digest = digest(of: pair)
-            if known.digests[name] == digest { return (name, nil) }
-            return (name, entry(of: pair, digest, previous: known.snapshot.values[name]))
-        }
-    }
-
-    private func watch(after revision: Int64) async throws {
-        var request = WatchRequest(.prefix(prefix), startRevision: revision + 1)
-        request.checksContinuity = true
-        try await client.watch(request) { watch in
-            while true {
-                let update = try await watch.next()
-                if !update.events.isEmpty { take(update) }
+        var unchanged: [String] = []
+        var changed = pairs
+        if !known.digests.isEmpty {
+            changed = pairs.filter { pair in
+                let key = CacheKey(pair, prefixLength: prefix.count)
+                guard known.digests[key.name] == key.digest else { return true }
+                unchanged.append(key.name)
+                return false
             }
         }
+        let decoded = DecodedPage(changed, prefixLength: prefix.count, format) { known.snapshot.values[$0] }
+        return Page(changed: decoded, unchanged: unchanged)
     }
 
     /// Decodes outside of the lock, so that readers do not wait for it.
     private func take(_ update: WatchUpdate) {
-        let entries = update.events.map { event -> (name: String, entry: Entry) in
-            let name = name(of: event.keyValue)
-            if event.kind == .delete { return (name, .deleted) }
-            return (name, entry(of: event.keyValue, digest(of: event.keyValue), previous: self[name]))
+        var written: [KeyValue] = []
+        var deleted: [String] = []
+        for event in update.events {
+            if event.kind == .delete {
+                deleted.append(CacheKey(event.keyValue, prefixLength: prefix.count).name)
+            } else {
+                written.append(event.keyValue)
+            }
         }
-        for case (_, .undecodable(let problem, _)) in entries { report(problem) }
-        state.withLock { $0.apply(entries, at: update.revision) }
+        let page = DecodedPage(written, prefixLength: prefix.count, format) { self[$0] }
+        for problem in page.undecodable { report(problem.error) }
+        state.withLock { $0.apply(page, deleted: deleted, at: update.revision) }
     }
 
     /// Asks etcd with growing pauses whether the prefix has changed, and advances the revision if it has not.
@@ -125,20 +134,6 @@ extension EtcdCache {
                 case .get(let found)? = response.responses.first, found.count == count
             else { continue }
             state.withLock { $0.confirm(revision, until: response.header.revision) }
-        }
-    }
-
-    private func name(of pair: KeyValue) -> String { String(decoding: pair.key.dropFirst(prefix.count), as: UTF8.self) }
-
-    private func digest(of pair: KeyValue) -> Int {
-        var hasher = Hasher()
-        pair.value.withUnsafeBytes { hasher.combine(bytes: $0) }
-        return hasher.finalize()
-    }
-
-    private func entry(of pair: KeyValue, _ digest: Int, previous: Value?) -> Entry {
-        do { return .value(try decode(pair.value, previous), digest: digest) } catch {
-            return .undecodable(UndecodableValue(key: pair.keyText, underlying: error), digest: digest)
         }
     }
 }

@@ -1,6 +1,5 @@
 public import EtcdClient
 import EtcdConcurrency
-import FoundationEssentials
 import Synchronization
 
 /// The decoded values of a prefix, in memory and up to date.
@@ -40,8 +39,9 @@ public final class EtcdCache<Value: Sendable>: Sendable {
 
     let client: EtcdClient
     let prefix: [UInt8]
-    let decode: Decode
+    let format: ValueFormat<Value>
     let report: ServiceLoop.Report
+    let board = StatusBoard()
     let state = Mutex(CacheState<Value>())
 
     /// A cache of JSON values, which is filled while ``run()`` is active.
@@ -49,12 +49,12 @@ public final class EtcdCache<Value: Sendable>: Sendable {
     /// - Parameters:
     ///   - client: The client to call through.
     ///   - prefix: The beginning of the keys.
-    ///   - report: Called with each `UndecodableValue`, and with each error after which the cache reads its keys again;
-    ///     nil for a line on standard error.
+    ///   - report: Called with each `UndecodableValue`, with each error after which the cache reads its keys again, and
+    ///     once for each outage of etcd; nil for a line on standard error.
     public convenience init(
         _ client: EtcdClient, prefix: String, report: (@Sendable (any Error) -> Void)? = nil
     ) where Value: Decodable {
-        self.init(client, prefix: prefix, report: report) { try JSONDecoder().decode(Value.self, from: Data($0)) }
+        self.init(client, prefix, report, .json)
     }
 
     /// A cache of values in another format, which `decode` reads from their bytes, in several tasks at once.
@@ -62,18 +62,21 @@ public final class EtcdCache<Value: Sendable>: Sendable {
         _ client: EtcdClient, prefix: String, report: (@Sendable (any Error) -> Void)? = nil,
         decode: @escaping @Sendable ([UInt8]) throws -> Value
     ) {
-        let report = report ?? ServiceLoop.defaultReport(of: "EtcdCache \"\(prefix)\"")
-        self.init(client, Array(prefix.utf8), report) { bytes, _ in try decode(bytes) }
+        self.init(client, prefix, report, ValueFormat { bytes, _ in try decode(bytes) })
     }
 
-    package init(
-        _ client: EtcdClient, _ prefix: [UInt8], _ report: @escaping @Sendable (any Error) -> Void,
-        _ decode: @escaping Decode
+    package convenience init(
+        _ client: EtcdClient, _ prefix: String, _ report: @escaping @Sendable (any Error) -> Void,
+        decode: @escaping Decode
     ) {
+        self.init(client, prefix, report, ValueFormat(decode: decode))
+    }
+
+    private init(_ client: EtcdClient, _ prefix: String, _ report: ServiceLoop.Report?, _ format: ValueFormat<Value>) {
         self.client = client
-        self.prefix = prefix
-        self.report = report
-        self.decode = decode
+        self.prefix = Array(prefix.utf8)
+        self.report = report ?? ServiceLoop.defaultReport(of: "EtcdCache \"\(prefix)\"")
+        self.format = format
     }
 
     /// The value of this name; nil if there is none, or the cache is not ready.
@@ -84,8 +87,18 @@ public final class EtcdCache<Value: Sendable>: Sendable {
     /// If a snapshot is still in use at the next change, the cache copies its table. So do not keep those of a large cache.
     public var snapshot: Snapshot { state.withLock { $0.contents.snapshot } }
 
-    /// Whether the cache has read its prefix.
+    /// Whether the cache has read its prefix. It remains true while etcd is away, so it suits a readiness probe.
     public var isReady: Bool { revision > 0 }
+
+    /// Whether the cache is current, and otherwise since when and why not. It sends no request.
+    public var status: EtcdServiceStatus { board.status }
+
+    /// Reports the ``status``, and then its changes. A slow caller gets only the latest status.
+    ///
+    /// It returns when ``run()`` has ended, the task is cancelled, or a graceful shutdown begins.
+    public func followStatus(_ body: (EtcdServiceStatus) async throws -> Void) async throws {
+        try await board.follow(client, body)
+    }
 
     private var revision: Int64 { state.withLock { $0.contents.snapshot.revision } }
 

@@ -27,7 +27,11 @@ extension Examples {
                 try await limits.waitUntilReady()
                 while true {
                     let report = "\(podName) allows \(limits["store"]?.rate ?? 10) requests a second"
-                    try await client.txn(Txn(if: [leadership.isLeader], then: [.put("reports/store", report)]))
+                    do {
+                        try await leadership.client.put("reports/store", report)
+                    } catch let error as EtcdError where error.code != .fenced {
+                        logger.warning("The report may not have been written: \(error)")
+                    }
                     try await Task.sleep(for: .seconds(1))
                 }
             }
@@ -55,8 +59,19 @@ private func check(_ group: ServiceGroup, _ limits: EtcdCache<Limits>, _ client:
     try await eventually("it is registered") {
         try await EndpointManager(client, target: "services/store").list().endpoints["store-0"] != nil
     }
+    async let followingStatus: Void = printStatus(of: limits)
+    try await eventually("the cache is ready and current") {
+        let isReady = limits.isReady
+        let staleSeconds = limits.status.inactiveTime / .seconds(1)
+        return isReady && staleSeconds == 0
+    }
     await group.triggerGracefulShutdown()
     try await following
+    try await followingStatus
+}
+
+private func printStatus(of limits: EtcdCache<Limits>) async throws {
+    try await limits.followStatus { status in print("The cache of limits is \(status)") }
 }
 
 private func printChanges(of limits: EtcdCache<Limits>) async throws {

@@ -4,6 +4,7 @@
     import EtcdClient
     import EtcdClientConfiguration
     import EtcdClientLifecycle
+    import EtcdSandbox
     import Logging
     import ServiceLifecycle
     import Synchronization
@@ -56,6 +57,46 @@
             }
             for wrong in [["ETCD_DIAL_TIMEOUT": "5"], ["ETCD_INSECURE_TRANSPORT": "maybe"]] {
                 #expect(#expect(throws: EtcdError.self) { try read(wrong) }?.code == .configuration)
+            }
+        }
+
+        @Test("Each login uses the reader's current password, unless the program has set its own")
+        func rotatedPassword() async throws {
+            try await withEtcdCluster(.one) { cluster in
+                let endpoint = cluster.members[0].clientURL
+                let root = try EtcdClient(url: endpoint)
+                defer { root.close() }
+                try await root.userAdd("root", password: "first")
+                try await root.roleAdd("root")
+                try await root.userGrantRole("root", role: "root")
+                try await root.authEnable()
+                let secrets = MutableInMemoryProvider(initialValues: ["username": "root", "password": "outdated"])
+                secrets.setValue(ConfigValue(.stringArray([endpoint]), isSecret: false), forKey: "endpoints")
+                var configuration = try EtcdConfiguration(configReader: ConfigReader(provider: secrets))
+                secrets.setValue("first", forKey: "password")
+                try await withEtcdClient(configuration) { client in
+                    try await client.userChangePassword("root", password: "second")
+                    secrets.setValue("second", forKey: "password")
+                    try await client.put("rotated", "")
+                }
+                secrets.setValue("wrong", forKey: "password")
+                configuration.password = "second"
+                try await withEtcdClient(configuration) { try await $0.put("overridden", "") }
+            }
+        }
+
+        @Test("A watch of a provider that cannot read yields the default, and later etcd's value")
+        func lateSettings() async throws {
+            try await Self.onCluster { _, client in
+                try await client.put("late/timeout", "60")
+                let provider = EtcdConfigProvider(client, prefix: "late/")
+                let timeouts = Timeouts()
+                async let _: Void = ConfigReader(provider: provider).watchInt(forKey: "timeout", default: 30) {
+                    for await timeout in $0 { timeouts.applied.withLock { $0.append(timeout) } }
+                }
+                try await eventually("the default applies") { timeouts.applied.withLock { $0 } == [30] }
+                async let _: Void = provider.run()
+                try await eventually("etcd's value applies") { timeouts.applied.withLock { $0 } == [30, 60] }
             }
         }
 

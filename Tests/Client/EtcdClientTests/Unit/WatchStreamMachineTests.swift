@@ -110,6 +110,29 @@ struct WatchStreamMachineTests {
         #expect(sent() == ["1@11", "2@30"])
     }
 
+    @Test("A notification that was requested before a watch existed does not overtake its events")
+    mutating func earlierRequest() {
+        machine.open(now: start)
+        machine.progress.noteRequest(isOwn: false)
+        add(1, from: 2)
+        add(2)
+        _ = sent()
+        _ = take(created(0))
+        _ = take(created(1))
+        machine.progress.noteRequest(isOwn: false)
+        let progress = WatchStreamResponse(watchID: -1, header: ResponseHeader(revision: 10))
+        #expect(take(progress) == [2: "progress 10"])
+        #expect(take(event(0, 2)) == [1: "at 2"])
+        #expect(take(progress) == [1: "progress 10", 2: "progress 10"])
+    }
+
+    @Test("A notification does not overtake the rest of a response in parts")
+    mutating func progressAmidParts() {
+        openTwo()
+        _ = take(event(1, 29, isFragment: true))
+        #expect(take(WatchStreamResponse(watchID: -1, header: ResponseHeader(revision: 30))) == [1: "progress 30"])
+    }
+
     @Test("Who leaves is cancelled, also while it is being created")
     mutating func leaves() {
         add(1)

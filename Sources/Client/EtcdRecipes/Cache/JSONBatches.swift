@@ -1,0 +1,64 @@
+import EtcdClient
+import FoundationEssentials
+
+/// Decodes small JSON values as the elements of one array, which saves the decoder's work of starting for each.
+enum JSONBatches {
+    /// A bad value makes only its own batch slow.
+    private static let batchBytes = 16 << 10
+
+    /// Calls `take` with each batch in order. Its values are nil if they must be decoded one by one.
+    static func decode<Value: Decodable>(_ pairs: [KeyValue], _ take: (ArraySlice<KeyValue>, [Value]?) -> Void) {
+        var start = 0
+        while start < pairs.count {
+            var end = start + 1
+            var size = pairs[start].value.count
+            while end < pairs.count, size + pairs[end].value.count < batchBytes {
+                size += pairs[end].value.count + 1
+                end += 1
+            }
+            let batch = pairs[start..<end]
+            let values = array(of: batch, size: size).flatMap { try? JSONDecoder().decode([Value].self, from: $0) }
+            take(batch, values?.count == batch.count ? values : nil)
+            start = end
+        }
+    }
+
+    private static func array(of pairs: ArraySlice<KeyValue>, size: Int) -> Data? {
+        guard pairs.count > 1 else { return nil }
+        var text = [UInt8(ascii: "[")]
+        text.reserveCapacity(size + 2)
+        for pair in pairs {
+            guard staysInItsPlace(pair.value) else { return nil }
+            text += pair.value
+            text.append(UInt8(ascii: ","))
+        }
+        text[text.count - 1] = UInt8(ascii: "]")
+        return Data(text)
+    }
+
+    /// Whether a text can be at most one element of an array. `1,2` would be two, and `[1` would swallow the next one.
+    ///
+    /// All other mistakes are for the decoder to find.
+    private static func staysInItsPlace(_ text: [UInt8]) -> Bool {
+        var depth = 0
+        var index = 0
+        while index < text.count {
+            switch text[index] {
+            case UInt8(ascii: "\""):
+                repeat {
+                    index += text[index] == UInt8(ascii: "\\") ? 2 : 1
+                } while index < text.count
+                    && text[index] != UInt8(ascii: "\"")
+                if index >= text.count { return false }
+            case UInt8(ascii: "["), UInt8(ascii: "{"): depth += 1
+            case UInt8(ascii: "]"), UInt8(ascii: "}"):
+                if depth == 0 { return false }
+                depth -= 1
+            case UInt8(ascii: ","): if depth == 0 { return false }
+            default: break
+            }
+            index += 1
+        }
+        return depth == 0
+    }
+}
