@@ -7,7 +7,7 @@ package struct RangeScan: Sendable {
     private let endsAtShutdown: Bool
     private var pages: RangePages
 
-    private static let pageBytes = 512 << 10
+    private static let pageBytes = 2 << 20
 
     /// - Parameter endsAtShutdown: whether the graceful shutdown of a service cancels a read.
     init(_ client: EtcdClient, _ range: KeyRange, _ options: CallOptions, endsAtShutdown: Bool) {
@@ -29,10 +29,15 @@ package struct RangeScan: Sendable {
             return (response, rest)
         }
         guard let response else { return nil }
-        // Only the first request is for the whole range.
-        if revision == 0 { count = Int(clamping: response.count) }
+        let isFirst = revision == 0
         pages = rest
-        return pages.take(response)
+        let pairs = pages.take(response)
+        if isFirst {
+            count = Int(clamping: response.count)
+            // The first keys are often far from the others, and then etcd would count the whole range again.
+            pages.prepare(for: pairs.suffix(pairs.count / 2))
+        }
+        return pairs
     }
 }
 

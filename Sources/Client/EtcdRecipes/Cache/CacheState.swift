@@ -4,26 +4,18 @@ import EtcdClient
 struct CacheContents<Value: Sendable>: Sendable {
     var snapshot = EtcdCache<Value>.Snapshot()
     /// The digest of each key in etcd.
-    private(set) var digests: [String: Int] = [:]
+    var digests: [String: Int] = [:]
 
-    /// Sizes the tables once, because growing them would hash all names again.
-    mutating func reserve(_ count: Int) {
-        digests.reserveCapacity(count)
-        snapshot.values.reserveCapacity(count)
-    }
-
+    /// Takes the values of a page, without their digests.
+    ///
     /// - Parameter changes: gets the difference; nil if nobody needs it.
-    mutating func apply(_ page: DecodedPage<Value>, noting changes: inout EtcdCache<Value>.Changes?) {
-        for key in page.keys { digests[key.name] = key.digest }
-        Self.store(page, in: &snapshot.values)
+    mutating func store(_ page: DecodedPage<Value>, noting changes: inout EtcdCache<Value>.Changes?) {
+        page.store(in: &snapshot.values)
         if !snapshot.undecodable.isEmpty { for key in page.keys { snapshot.undecodable[key.name] = nil } }
+        for (key, error) in page.undecodable { snapshot.undecodable[key.name] = error }
         if var noted = changes.take() {
-            Self.store(page, in: &noted.updated)
+            page.store(in: &noted.updated)
             changes = noted
-        }
-        for (key, error) in page.undecodable {
-            digests[key.name] = key.digest
-            snapshot.undecodable[key.name] = error
         }
     }
 
@@ -31,10 +23,6 @@ struct CacheContents<Value: Sendable>: Sendable {
         digests[name] = nil
         snapshot.undecodable[name] = nil
         if snapshot.values.removeValue(forKey: name) != nil { changes?.removed.insert(name) }
-    }
-
-    private static func store(_ page: DecodedPage<Value>, in values: inout [String: Value]) {
-        for index in 0..<page.keys.count { values.updateValue(page.values[index], forKey: page.keys[index].name) }
     }
 }
 
@@ -80,13 +68,17 @@ struct CacheState<Value: Sendable>: Sendable {
         announce(changes)
     }
 
+    /// Completes the result of a read.
+    mutating func setDigests(_ digests: [String: Int]) { contents.digests = digests }
+
     /// Takes all changes of one revision.
     mutating func apply(_ written: DecodedPage<Value>, deleted: [String], at revision: Int64) {
         // The changes up to a confirmed revision cancel each other out.
         guard revision > contents.snapshot.revision else { return }
         var changes = untold.isEmpty ? nil : Changes()
         for name in deleted { contents.remove(name, noting: &changes) }
-        contents.apply(written, noting: &changes)
+        contents.store(written, noting: &changes)
+        for key in written.allKeys { contents.digests[key.name] = key.digest }
         contents.snapshot.revision = revision
         announce(changes)
     }

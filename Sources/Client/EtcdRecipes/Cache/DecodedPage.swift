@@ -26,30 +26,42 @@ extension ValueFormat where Value: Decodable {
 struct DecodedPage<Value: Sendable>: Sendable {
     /// The keys with a good value, in the order of `values`.
     private(set) var keys: [CacheKey] = []
-    private(set) var values: [Value] = []
+    /// In the arrays that the decoder has returned, which saves a copy of each value.
+    private(set) var values: [[Value]] = []
     private(set) var undecodable: [(key: CacheKey, error: UndecodableValue)] = []
 
-    var names: [String] { keys.map(\.name) + undecodable.map(\.key.name) }
+    /// The keys with good and with bad values.
+    var allKeys: [CacheKey] { undecodable.isEmpty ? keys : keys + undecodable.map(\.key) }
 
     /// - Parameter previous: the last good value of a name.
     init(_ pairs: [KeyValue], prefixLength: Int, _ format: ValueFormat<Value>, previous: (String) -> Value?) {
         keys.reserveCapacity(pairs.count)
-        values.reserveCapacity(pairs.count)
         format.batches(pairs) { batch, decoded in
             if let decoded {
                 for pair in batch { keys.append(CacheKey(pair, prefixLength: prefixLength)) }
-                values += decoded
+                values.append(decoded)
                 return
             }
+            var singles: [Value] = []
+            defer { values.append(singles) }
             for pair in batch {
                 let key = CacheKey(pair, prefixLength: prefixLength)
                 do {
-                    values.append(try format.decode(pair.value, previous(key.name)))
+                    singles.append(try format.decode(pair.value, previous(key.name)))
                     keys.append(key)
                 } catch {
                     undecodable.append((key, UndecodableValue(key: pair.keyText, underlying: error)))
                 }
             }
+        }
+    }
+
+    /// Adds the good values to a table.
+    func store(in table: inout [String: Value]) {
+        var position = 0
+        for batch in values {
+            for index in 0..<batch.count { table.updateValue(batch[index], forKey: keys[position + index].name) }
+            position += batch.count
         }
     }
 }
@@ -66,5 +78,12 @@ struct CacheKey: Sendable {
         var hasher = Hasher()
         pair.value.withUnsafeBytes { hasher.combine(bytes: $0) }
         digest = hasher.finalize()
+    }
+
+    /// The digests of the keys of several pages, by name.
+    static func digests(of pages: [[CacheKey]]) -> [String: Int] {
+        var digests = [String: Int](minimumCapacity: pages.reduce(0) { $0 + $1.count })
+        for key in pages.joined() { digests[key.name] = key.digest }
+        return digests
     }
 }

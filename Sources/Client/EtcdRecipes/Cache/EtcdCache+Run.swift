@@ -3,11 +3,13 @@ import EtcdConcurrency
 import Synchronization
 
 extension EtcdCache {
-    /// One page of a read.
+    private static var keysPerTask: Int { 2000 }
+
+    /// A part of a read.
     private struct Page {
         let changed: DecodedPage<Value>
-        /// The names whose values the cache has already.
-        let unchanged: [String]
+        /// The keys whose values the cache has already.
+        let unchanged: [CacheKey]
     }
 
     /// Reads the prefix and keeps it up to date, until the task is cancelled or a graceful shutdown begins.
@@ -49,27 +51,35 @@ extension EtcdCache {
         let isFirst = known.snapshot.revision == 0
         var contents = known
         var changes = isFirst ? nil : Changes()
-        var found: [String] = []
+        var found: [[CacheKey]] = []
         var problems: [UndecodableValue] = []
         let revision = try await decodePages(scan, after: known) { page, total in
-            // The number comes from the server.
-            if isFirst { contents.reserve(min(max(total, 0), 1 << 20)) }
-            contents.apply(page.changed, noting: &changes)
+            // A table that grows would hash all names again. The number comes from the server.
+            if isFirst { contents.snapshot.values.reserveCapacity(min(max(total, 0), 1 << 20)) }
+            contents.store(page.changed, noting: &changes)
             problems += page.changed.undecodable.map(\.error)
-            if !isFirst { found += page.unchanged + page.changed.names }
+            found += [page.unchanged, page.changed.allKeys]
         }
-        if !isFirst, found.count != contents.digests.count {
-            for name in Set(known.digests.keys).subtracting(found) { contents.remove(name, noting: &changes) }
+        if !isFirst {
+            let digests = CacheKey.digests(of: found)
+            for name in known.digests.keys where digests[name] == nil { contents.remove(name, noting: &changes) }
+            contents.digests = digests
         }
         contents.snapshot.revision = revision
         for problem in problems { report(problem) }
         state.withLock { [contents, changes] in $0.replace(with: contents, changes) }
+        // Readers need no digests, so a service that starts does not wait for them.
+        if isFirst {
+            let digests = CacheKey.digests(of: found)
+            state.withLock { $0.setDigests(digests) }
+        }
         return revision
     }
 
-    /// Decoding takes most of the time, so up to four pages are decoded at once. Only their bytes are in memory.
+    /// Decoding takes most of the time, so it happens in several tasks while the next page is read.
+    /// That is read only when fewer than eight tasks are left, which limits the bytes in memory.
     ///
-    /// - Parameter take: gets each page, and the number of keys in all pages.
+    /// - Parameter take: gets each part, and the number of keys in all parts.
     /// - Returns: the revision of the pages.
     private func decodePages(
         _ scan: RangeScan, after known: CacheContents<Value>, _ take: (Page, _ total: Int) -> Void
@@ -78,9 +88,15 @@ extension EtcdCache {
             var scan = scan
             var count = 0
             while let pairs = try await scan.next() {
-                group.addTask { self.decodePage(pairs, after: known) }
-                count += 1
-                if count >= 4, let decoded = try await group.next() { take(decoded, scan.count) }
+                for start in stride(from: 0, to: pairs.count, by: Self.keysPerTask) {
+                    let part = Array(pairs[start...].prefix(Self.keysPerTask))
+                    group.addTask { self.decodePage(part, after: known) }
+                    count += 1
+                }
+                while count >= 8, let decoded = try await group.next() {
+                    take(decoded, scan.count)
+                    count -= 1
+                }
             }
             for try await decoded in group { take(decoded, scan.count) }
             return scan.revision
@@ -88,13 +104,13 @@ extension EtcdCache {
     }
 
     private func decodePage(_ pairs: [KeyValue], after known: CacheContents<Value>) -> Page {
-        var unchanged: [String] = []
+        var unchanged: [CacheKey] = []
         var changed = pairs
         if !known.digests.isEmpty {
             changed = pairs.filter { pair in
                 let key = CacheKey(pair, prefixLength: prefix.count)
                 guard known.digests[key.name] == key.digest else { return true }
-                unchanged.append(key.name)
+                unchanged.append(key)
                 return false
             }
         }

@@ -28,7 +28,7 @@ enum JSONBatches {
         var text = [UInt8(ascii: "[")]
         text.reserveCapacity(size + 2)
         for pair in pairs {
-            guard staysInItsPlace(pair.value) else { return nil }
+            guard pair.value.withUnsafeBufferPointer(staysInItsPlace) else { return nil }
             text += pair.value
             text.append(UInt8(ascii: ","))
         }
@@ -39,17 +39,12 @@ enum JSONBatches {
     /// Whether a text can be at most one element of an array. `1,2` would be two, and `[1` would swallow the next one.
     ///
     /// All other mistakes are for the decoder to find.
-    private static func staysInItsPlace(_ text: [UInt8]) -> Bool {
+    private static func staysInItsPlace(_ text: UnsafeBufferPointer<UInt8>) -> Bool {
         var depth = 0
-        var index = 0
-        while index < text.count {
-            switch text[index] {
-            case UInt8(ascii: "\""):
-                repeat {
-                    index += text[index] == UInt8(ascii: "\\") ? 2 : 1
-                } while index < text.count
-                    && text[index] != UInt8(ascii: "\"")
-                if index >= text.count { return false }
+        var bytes = text.makeIterator()
+        while let byte = bytes.next() {
+            switch byte {
+            case UInt8(ascii: "\""): guard skipString(&bytes) else { return false }
             case UInt8(ascii: "["), UInt8(ascii: "{"): depth += 1
             case UInt8(ascii: "]"), UInt8(ascii: "}"):
                 if depth == 0 { return false }
@@ -57,8 +52,16 @@ enum JSONBatches {
             case UInt8(ascii: ","): if depth == 0 { return false }
             default: break
             }
-            index += 1
         }
         return depth == 0
+    }
+
+    /// - Returns: false if the string has no end.
+    private static func skipString(_ bytes: inout UnsafeBufferPointer<UInt8>.Iterator) -> Bool {
+        while let byte = bytes.next() {
+            if byte == UInt8(ascii: "\"") { return true }
+            if byte == UInt8(ascii: "\\") { _ = bytes.next() }
+        }
+        return false
     }
 }
