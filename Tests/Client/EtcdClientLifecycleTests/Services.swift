@@ -7,6 +7,16 @@ import SystemTools
 import TestSupport
 import Testing
 
+/// Notes each attempt to read keys.
+private struct RangeReads: EtcdInterceptor {
+    let attempts = Log<String>()
+
+    func begin(_ attempt: inout EtcdAttempt) -> (any EtcdAttemptObserver)? {
+        if attempt.method == "Range" { attempts.add(attempt.method) }
+        return nil
+    }
+}
+
 extension OnClusters {
     @Suite("Registrations and leaders", .cluster(.one), .serialized)
     struct Services {
@@ -64,6 +74,39 @@ extension OnClusters {
             try await program.shutDown()
             #expect(Set(terms.all).count == 3)
             #expect(reports.all.map { $0 is Broken } == [true])
+        }
+
+        @Test("The comparison after a reconnection costs a follower no change, and repeats none")
+        func everyChange() async throws {
+            let proxy = try FaultProxy(to: TestCluster.current.endpoints[0])
+            defer { proxy.stop() }
+            let reads = RangeReads()
+            var configuration = EtcdConfiguration(url: proxy.url)
+            configuration.interceptors = [reads]
+            let follower = try EtcdClient(configuration)
+            let writer = try client()
+            defer { writer.close() }
+            let seen = Log<[String]>()
+            let job = Job { [name] in
+                try await follower.follow(prefix: name) { events in
+                    seen.add(events.map(\.keyValue.valueText))
+                    // Changes are on their way whenever it compares.
+                    try await Task.sleep(for: .milliseconds(30))
+                }
+            }
+            let program = Program(follower, [job])
+            try await eventually("it has read") { !seen.all.isEmpty }
+            let before = reads.attempts.all.count
+            proxy.cutConnections(.reset)
+            var count = 0
+            try await eventually("it has compared") {
+                try await writer.put(name, "\(count)")
+                count += 1
+                return reads.attempts.all.count > before
+            }
+            try await eventually("it has the last change") { seen.all.last == ["\(count - 1)"] }
+            #expect(seen.all == [[]] + (0..<count).map { ["\($0)"] })
+            try await program.shutDown()
         }
 
         @Test("Wrong credentials end a service at its start, and a later denial does not")

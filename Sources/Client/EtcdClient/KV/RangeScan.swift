@@ -6,19 +6,22 @@ package struct RangeScan: Sendable {
     private let options: CallOptions
     private let endsAtShutdown: Bool
     private var pages: RangePages
+    private var isFirst = true
 
     private static let pageBytes = 2 << 20
 
-    /// - Parameter endsAtShutdown: whether the graceful shutdown of a service cancels a read.
-    init(_ client: EtcdClient, _ range: KeyRange, _ options: CallOptions, endsAtShutdown: Bool) {
+    /// - Parameters:
+    ///   - revision: the revision to read; 0 for the current one.
+    ///   - endsAtShutdown: whether the graceful shutdown of a service cancels a read.
+    init(_ client: EtcdClient, _ range: KeyRange, at revision: Int64, _ options: CallOptions, endsAtShutdown: Bool) {
         self.client = client
         self.options = options
         self.endsAtShutdown = endsAtShutdown
-        pages = RangePages(
-            range, revision: 0, targetBytes: min(Self.pageBytes, client.core.settings.maxReceiveBytes / 2))
+        let bytes = min(Self.pageBytes, client.core.settings.maxReceiveBytes / 2)
+        pages = RangePages(range, revision: revision, targetBytes: bytes)
     }
 
-    /// The revision that is read; 0 before the first page.
+    /// The revision that is read. The current one is known after the first page.
     package var revision: Int64 { pages.revision }
 
     /// The keys of the next page, which can be empty; nil after the last page.
@@ -29,10 +32,10 @@ package struct RangeScan: Sendable {
             return (response, rest)
         }
         guard let response else { return nil }
-        let isFirst = revision == 0
         pages = rest
         let pairs = pages.take(response)
         if isFirst {
+            isFirst = false
             count = Int(clamping: response.count)
             // The first keys are often far from the others, and then etcd would count the whole range again.
             pages.prepare(for: pairs.suffix(pairs.count / 2))

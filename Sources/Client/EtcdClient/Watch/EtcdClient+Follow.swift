@@ -73,10 +73,12 @@ extension RangeFollower {
         func tell(_ events: [WatchEvent]) async throws {
             do { try await body(events) } catch { throw BodyFailure(error: error) }
         }
+        var follower = self
+        follower.keepsEveryChange = true
         var keys = known
         defer { known = keys }
         do {
-            try await run { scan in
+            try await follower.run { scan in
                 let isFirst = keys.digests == nil
                 let (events, revision) = try await keys.read(scan)
                 if isFirst || !events.isEmpty { try await tell(events) }

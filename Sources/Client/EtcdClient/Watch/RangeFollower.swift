@@ -22,6 +22,9 @@ package struct RangeFollower: Sendable {
     package var note: @Sendable (Condition) -> Void = { _ in }
     /// Whether it returns at the graceful shutdown of a service.
     var endsAtShutdown = false
+    /// Whether a comparison reads the revision that the watch has reached. At a later one, it would merge the changes
+    /// that are on their way.
+    var keepsEveryChange = false
 
     /// - Parameter options: a time limit ends everything.
     package init(_ client: EtcdClient, _ range: KeyRange, options: CallOptions = .default) {
@@ -61,18 +64,19 @@ package struct RangeFollower: Sendable {
         var position = try await currentRevision()
         var request = WatchRequest(range, startRevision: position + 1, createdNotify: true)
         request.checksContinuity = true
+        request.reportsPosition = true
         try await client.watch(request, options, isLoop: endsAtShutdown) { watch in
             try await withThrowingTaskGroup(of: Void.self) { group in
                 comparisons.begin(on: watch.contact().connection)
-                position = try await compare(watch, from: position, read)
+                position = try await compare(watch, from: position, at: 0, read)
                 group.addTask { await supervise(watch) }
                 defer { group.cancelAll() }
                 while let update = try await watch.next(isLoop: endsAtShutdown) {
                     if update.isTimeToCompare {
                         position = try await compareOrPostpone(watch, from: position, read)
-                    } else if !update.events.isEmpty, update.revision > position {
+                    } else if update.revision > position, update.provesPosition || !update.events.isEmpty {
                         position = update.revision
-                        try await take(update)
+                        if !update.events.isEmpty { try await take(update) }
                     }
                 }
             }
@@ -87,11 +91,17 @@ package struct RangeFollower: Sendable {
         }
     }
 
+    /// - Parameter wanted: the revision to read; 0 for the current one.
     /// - Returns: the revision of the read.
     private func compare(
-        _ watch: WatchStream, from position: Int64, _ read: (RangeScan) async throws -> Int64
+        _ watch: WatchStream, from position: Int64, at wanted: Int64, _ read: (RangeScan) async throws -> Int64
     ) async throws -> Int64 {
-        let revision = try await read(RangeScan(client, range, options, endsAtShutdown: endsAtShutdown))
+        let revision: Int64
+        do {
+            revision = try await read(RangeScan(client, range, at: wanted, options, endsAtShutdown: endsAtShutdown))
+        } catch let error as EtcdError where error.code == .compacted && wanted != 0 {
+            return try await compare(watch, from: position, at: 0, read)
+        }
         // The watch would leave out the changes up to its position.
         guard revision >= position else { throw EtcdError.olderState(revision, after: position) }
         comparisons.succeed()
@@ -103,7 +113,9 @@ package struct RangeFollower: Sendable {
     private func compareOrPostpone(
         _ watch: WatchStream, from position: Int64, _ read: (RangeScan) async throws -> Int64
     ) async throws -> Int64 {
-        do { return try await compare(watch, from: position, read) } catch let error as EtcdError {
+        do {
+            return try await compare(watch, from: position, at: keepsEveryChange ? position : 0, read)
+        } catch let error as EtcdError {
             guard error.isRetryable else { throw error }
             comparisons.fail(error)
             return position

@@ -48,6 +48,8 @@ public struct WatchUpdate: Sendable, Hashable {
     public var isCreated: Bool
     /// Whether it is a progress notification that no reader has asked for.
     package var isOnlyPosition = false
+    /// Whether it is a progress notification that cannot have overtaken an event; only if the watch reports its position.
+    var provesPosition = false
 
     /// An update with these values.
     public init(revision: Int64, events: [WatchEvent], header: ResponseHeader, isCreated: Bool = false) {

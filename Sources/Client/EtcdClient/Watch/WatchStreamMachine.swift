@@ -261,9 +261,8 @@ package struct WatchStreamMachine: SharedStreamMachine {
             if revision >= watch.state.next, isDoubtful || watch.state.isAmidAnswer { continue }
             let isProof = progress.isReliable && revision > watch.doubtsProgressUpTo && !watch.state.isAmidAnswer
             if isProof { watches[number]?.state.confirm(upTo: revision) }
-            if !update.isOnlyPosition || isProof && watch.request.reportsPosition {
-                deliveries.append(Delivery(number, .value([update])))
-            }
+            update.provesPosition = isProof && watch.request.reportsPosition
+            if !update.isOnlyPosition || update.provesPosition { deliveries.append(Delivery(number, .value([update]))) }
         }
         return deliveries
     }
