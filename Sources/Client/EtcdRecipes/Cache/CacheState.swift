@@ -2,33 +2,27 @@ import EtcdClient
 
 /// What a cache knows of its prefix.
 struct CacheContents<Value: Sendable>: Sendable {
-    /// What a key has become.
-    enum Entry: Sendable {
-        case value(Value, digest: Int)
-        case undecodable(UndecodableValue, digest: Int)
-        case deleted
+    var snapshot = EtcdCache<Value>.Snapshot()
+    /// The digest of each key in etcd.
+    var digests: [String: Int] = [:]
+
+    /// Takes the values of a page, without their digests.
+    ///
+    /// - Parameter changes: gets the difference; nil if nobody needs it.
+    mutating func store(_ page: DecodedPage<Value>, noting changes: inout EtcdCache<Value>.Changes?) {
+        page.store(in: &snapshot.values)
+        if !snapshot.undecodable.isEmpty { for key in page.keys { snapshot.undecodable[key.name] = nil } }
+        for (key, error) in page.undecodable { snapshot.undecodable[key.name] = error }
+        if var noted = changes.take() {
+            page.store(in: &noted.updated)
+            changes = noted
+        }
     }
 
-    var snapshot = EtcdCache<Value>.Snapshot()
-    /// A hash of the bytes of each key in etcd. Revisions would not show every difference after a restore.
-    private(set) var digests: [String: Int] = [:]
-
-    /// - Parameter changes: gets the difference; nil if nobody needs it.
-    mutating func apply(_ entry: Entry, to name: String, noting changes: inout EtcdCache<Value>.Changes?) {
-        switch entry {
-        case .value(let value, let digest):
-            digests[name] = digest
-            snapshot.values[name] = value
-            if !snapshot.undecodable.isEmpty { snapshot.undecodable[name] = nil }
-            changes?.updated[name] = value
-        case .undecodable(let error, let digest):
-            digests[name] = digest
-            snapshot.undecodable[name] = error
-        case .deleted:
-            digests[name] = nil
-            snapshot.undecodable[name] = nil
-            if snapshot.values.removeValue(forKey: name) != nil { changes?.removed.insert(name) }
-        }
+    mutating func remove(_ name: String, noting changes: inout EtcdCache<Value>.Changes?) {
+        digests[name] = nil
+        snapshot.undecodable[name] = nil
+        if snapshot.values.removeValue(forKey: name) != nil { changes?.removed.insert(name) }
     }
 }
 
@@ -71,16 +65,20 @@ struct CacheState<Value: Sendable>: Sendable {
     /// Takes the result of a read.
     mutating func replace(with contents: CacheContents<Value>, _ changes: Changes?) {
         self.contents = contents
-        isReading = false
         announce(changes)
     }
 
+    /// Completes the result of a read.
+    mutating func setDigests(_ digests: [String: Int]) { contents.digests = digests }
+
     /// Takes all changes of one revision.
-    mutating func apply(_ entries: [(name: String, entry: CacheContents<Value>.Entry)], at revision: Int64) {
+    mutating func apply(_ written: DecodedPage<Value>, deleted: [String], at revision: Int64) {
         // The changes up to a confirmed revision cancel each other out.
         guard revision > contents.snapshot.revision else { return }
         var changes = untold.isEmpty ? nil : Changes()
-        for (name, entry) in entries { contents.apply(entry, to: name, noting: &changes) }
+        for name in deleted { contents.remove(name, noting: &changes) }
+        contents.store(written, noting: &changes)
+        for key in written.allKeys { contents.digests[key.name] = key.digest }
         contents.snapshot.revision = revision
         announce(changes)
     }
