@@ -41,7 +41,7 @@ export SWIFT_BUILD = swift build -c release --static-swift-stdlib --disable-loca
 COMMIT := $(shell git describe --always --dirty --abbrev=12 --exclude '*' 2>/dev/null)
 COMMIT_OBJECT := $(addprefix .build/static/commit-,$(addsuffix .o,$(COMMIT)))
 
-.PHONY: help demo check test test-servers test-all test-hosts test-chart soak build install package package-host portable-libraries image test-packages lint docs examples fuzz planted-faults sanitize bench bench-quick bench-diagnosis generate check-generated libraries linters dependencies test-tools tools clean
+.PHONY: help demo check test test-servers test-all test-hosts test-chart soak build install package package-host portable-libraries image test-packages lint site docs examples fuzz planted-faults sanitize bench bench-quick bench-diagnosis generate check-generated libraries linters dependencies test-tools tools clean
 .NOTPARALLEL:
 
 help:
@@ -61,6 +61,7 @@ help:
 	@echo 'make image     write an OCI image there; needs no container engine'
 	@echo 'make test-packages  install and run all of them as users do (slow, needs root)'
 	@echo 'make lint      check how the files are written'
+	@echo 'make site      build the manual into .build/site, and check its links'
 	@echo 'make docs      check the pages of the library'\''s documentation, every link in them'
 	@echo 'make examples  run the documented examples in a package without our compiler settings'
 	@echo 'make fuzz      feed the readers of outside text with random input, ten minutes each (SECONDS=…)'
@@ -126,6 +127,11 @@ install:
 
 lint: linters
 	@scripts/lint/lint.sh
+
+site:
+	@scripts/setup/install-site-tools.sh
+	@rm -rf .build/site
+	@.tools/site/bin/python scripts/generate/site.py .build/site
 
 docs: libraries
 	@scripts/generate/docs.sh

@@ -2,7 +2,7 @@
 import PackageDescription
 
 // The folders of Sources with their targets, and what each target may import: only what follows it in this list.
-// Tests/ArchitectureTests compares the imports with it, and docs/architecture.md says what each target does.
+// Tests/ArchitectureTests compares the imports with it, and docs/contributing/architecture.md says what each target does.
 let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
     // From the command line to an exit code.
     "Command": [

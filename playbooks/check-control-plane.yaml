@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-# For the end of a restore; docs/kubernetes-restore.md describes the steps before it.
+# For the end of a restore; docs/tasks/kubernetes-restore.md describes the steps before it.
 #
 # After a restore, kubectl shows nodes and pods as ready because the snapshot says so. Only new writes prove that the
 # control plane works. Each of its components renews a lease every few seconds, and this playbook waits for that.

@@ -4,7 +4,7 @@ name: downgrade
 description: Go back to an older version of etcd, one member at a time, the leader last.
 
 # Without a command, the run tells you what to do for each member. If it ends early, resume it or run it again: members
-# that are done are skipped. See docs/upgrading.md.
+# that are done are skipped. See docs/tasks/upgrading.md.
 
 inputs:
   to:

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-# For clusters that run etcd 3.4 or 3.5 with --enable-v2=true. docs/upgrading.md has all steps to 3.6.
+# For clusters that run etcd 3.4 or 3.5 with --enable-v2=true. docs/tasks/upgrading.md has all steps to 3.6.
 version: 2
 name: leave-v2
 description: Move all keys of the v2 API to v3, so that the cluster can be upgraded to etcd 3.6.

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schemas/playbook.schema.json
-# For a lost quorum, or to restore a whole cluster. It needs --allow-command. docs/quorum-lost.md describes it.
+# For a lost quorum, or to restore a whole cluster. It needs --allow-command. docs/tasks/quorum-lost.md describes it.
 version: 2
 name: rebuild
 description: Rebuild all members from a backup, or from the newest data on the surviving disks.

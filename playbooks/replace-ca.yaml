@@ -3,7 +3,7 @@ version: 2
 name: replace-ca
 description: Replace the CA of a cluster without an outage, in three stages.
 
-# Run it once for each stage, and change the clients in between. docs/certificates.md describes the whole change.
+# Run it once for each stage, and change the clients in between. docs/tasks/certificates.md describes the whole change.
 #
 #   trust   every member trusts the old and the new CA
 #   issue   every certificate is from the new CA

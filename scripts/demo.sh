@@ -34,7 +34,7 @@ The temporary cluster is gone. The playbook and the report of its run are here:
   $folder/demo.yaml
   $folder/report.html
 
-To write your own playbook, follow docs/getting-started.md. To use the
+To write your own playbook, follow docs/tutorial/getting-started.md. To use the
 binary and the etcd of this demo for that, run this in each terminal:
   export PATH=$(printf '%q:%q' "${command%/*}" "${etcd%/*}"):\$PATH
 END

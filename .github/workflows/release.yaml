@@ -58,3 +58,25 @@ jobs:
       - run: buildah login --username "$GITHUB_ACTOR" --password-stdin "$REGISTRY" <<<"$GH_TOKEN"
       - run: helm registry login --username "$GITHUB_ACTOR" --password-stdin "$REGISTRY" <<<"$GH_TOKEN"
       - run: scripts/package/publish.sh "$GITHUB_REF_NAME" "$REGISTRY/$GH_REPO" built/packages-amd64 built/packages-arm64
+
+  site:
+    needs: publish
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: read
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deploy.outputs.page_url }}
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: make site
+      - uses: actions/upload-pages-artifact@v4
+        with:
+          path: .build/site
+      - id: deploy
+        uses: actions/deploy-pages@v4

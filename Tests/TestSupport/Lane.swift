@@ -33,7 +33,7 @@ enum Lane {
         Issue.record(
             """
             This test asks for a server or the built command, but its name puts it into the unit lane. \
-            Put it into a top-level suite whose name ends in Clusters; see "Lanes of tests" in docs/testing.md.
+            Put it into a top-level suite whose name ends in Clusters; see "Lanes of tests" in docs/contributing/testing.md.
             """)
     }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints docs/commands.md from what the command says of itself.
+"""Prints docs/reference/commands.md from what the command says of itself.
 
     scripts/generate/command-reference.py COMMAND
 """
@@ -70,7 +70,7 @@ def main(program):
         parts += [f"## {name}", command["abstract"], *discussion(command), *table(row for row in own if row not in shared)]
         parts += [f"[Common flags](#common-flags): {common}."] if common else []
     usage = "".join(paragraphs[0].removeprefix("Forms:") for paragraphs in forms.values()).replace("etcd-playbook ", "")
-    parts += ["## The commands of etcdctl", *discussion({"discussion": "See [the differences](other-tools.md#from-etcdctl)." + usage})]
+    parts += ["## The commands of etcdctl", *discussion({"discussion": "See [the differences](../tasks/other-tools.md#from-etcdctl)." + usage})]
     print("\n\n".join(parts))
 
 

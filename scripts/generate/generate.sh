@@ -1,6 +1,6 @@
 #!/bin/sh
-# Writes what is generated: Sources/Client/EtcdProtos from schemas/etcd; schemas/playbook.schema.json and docs/actions.md
-# from the actions; docs/diagnostics.md from the codes of findings; docs/commands.md from the help; docs/causes.md; the playbooks
+# Writes what is generated: Sources/Client/EtcdProtos from schemas/etcd; schemas/playbook.schema.json and docs/reference/actions.md
+# from the actions; docs/reference/validation-errors.md from the codes of findings; docs/reference/commands.md from the help; docs/reference/causes.md; the playbooks
 # of init from playbooks/.
 # The messages are made with Debian's protoc and the generator of the swift-protobuf that the
 # package depends on.
@@ -36,13 +36,13 @@ print_all() {
     scripts/build.sh --product etcd-playbook
     command=$(scripts/build.sh --show-bin-path)/etcd-playbook
     "$command" explain schema >schemas/playbook.schema.json
-    "$command" explain actions --format markdown >docs/actions.md
-    "$command" explain codes --format markdown >docs/diagnostics.md
-    scripts/generate/command-reference.py "$command" >docs/commands.md
+    "$command" explain actions --format markdown >docs/reference/actions.md
+    "$command" explain codes --format markdown >docs/reference/validation-errors.md
+    scripts/generate/command-reference.py "$command" >docs/reference/commands.md
     {
-        printf '# Causes\n\n%s\n\n' 'What [`diagnose`](diagnose.md) can find. `etcd-playbook explain CAUSE` shows one of them.'
+        printf '# Causes\n\n%s\n\n' 'What [`diagnose`](../tasks/diagnose.md) can find. `etcd-playbook explain CAUSE` shows one of them.'
         "$command" explain causes --format markdown
-    } >docs/causes.md
+    } >docs/reference/causes.md
 }
 
 if [ "${1-}" = --printed ]; then

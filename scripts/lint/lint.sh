@@ -32,7 +32,7 @@ fi
 
 # Phrases that readers do not search for, and do not understand at once. Generated pages are left out.
 phrases='answers? nobody|gone on with|puts out|anew|nobody can tell|is wanted here|stands above|to go over|once more|mends?'
-mapfile -t pages < <(scripts/lint/list-files.sh -- '*.md' | grep -vE '^docs/(actions|commands|diagnostics)\.md$')
+mapfile -t pages < <(scripts/lint/list-files.sh -- '*.md' | grep -vE '^docs/reference/(actions|commands|validation-errors)\.md$')
 mapfile -t sources < <(printf '%s\n' "${existing[@]}" | grep -v '^Tests/')
 found=0
 grep -nEwi "$phrases" "${pages[@]}" && found=1

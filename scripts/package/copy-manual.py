@@ -14,6 +14,7 @@ ROOT = Path(__file__).resolve().parents[2]
 SOURCE_ONLY = ("Benchmarks", "CONTRIBUTING.md", "Fuzzing", "README.md", "Sources", "Tests", "scripts")
 LINK = re.compile(r"\[([^\]\n]+)\]\(([^):#\s]+)(#[^)]*)?\)")
 PROSE_OR_CODE = re.compile(r"(```.*?```)", re.DOTALL)
+copied: set[Path] = set()
 
 
 def install(relative: Path, content: bytes) -> None:
@@ -23,24 +24,34 @@ def install(relative: Path, content: bytes) -> None:
     path.chmod(0o644)
 
 
-def packaged(link: re.Match[str]) -> str:
-    target = (ROOT / "docs" / link[2]).resolve(strict=True)
+def packaged(page: Path, link: re.Match[str]) -> str:
+    """The link as the package has it. The files that it leads to are copied."""
+    target = (page.parent / link[2]).resolve(strict=True)
     relative = target.relative_to(ROOT)
     if relative.parts[0] in SOURCE_ONLY:
         path = "" if link[1] == str(relative) else f"`{relative}` "
         return f"{link[1]} ({path}in the source tree)"
-    if target.parent != ROOT / "docs" or target.suffix != ".md":
-        # The files of a kustomization are of use only together.
-        if target.name == "kustomization.yaml":
-            target = target.parent
-        for file in [target, *target.rglob("*")]:
-            if file.is_file():
-                install(file.relative_to(ROOT), file.read_bytes())
+    # The files of a kustomization are of use only together.
+    if target.name == "kustomization.yaml":
+        target = target.parent
+    for file in [target, *target.rglob("*")]:
+        if file.is_file():
+            copy(file)
     return link[0]
 
 
+def copy(file: Path) -> None:
+    if file in copied:
+        return
+    copied.add(file)
+    content = file.read_bytes()
+    if file.suffix == ".md":
+        parts = PROSE_OR_CODE.split(content.decode())
+        parts[::2] = [LINK.sub(lambda link: packaged(file, link), prose) for prose in parts[::2]]
+        content = "".join(parts).encode()
+    install(file.relative_to(ROOT), content)
+
+
 os.umask(0o022)
-for page in sorted(ROOT.glob("docs/*.md")):
-    parts = PROSE_OR_CODE.split(page.read_text())
-    text = "".join(part if index % 2 else LINK.sub(packaged, part) for index, part in enumerate(parts))
-    install(page.relative_to(ROOT), text.encode())
+for manual_page in sorted(ROOT.glob("docs/**/*.md")):
+    copy(manual_page)

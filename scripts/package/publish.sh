@@ -50,5 +50,5 @@ for tag in "$version" latest; do buildah manifest push --all "$list" "docker://$
 helm push "$work/etcd-playbook-chart.tgz" "$charts"
 
 notes="The container image is \`$image:$version\`, and the Helm chart is \`$charts/etcd-playbook\`. Each archive has the \
-manual: docs/installing.md says how to install, and docs/compatibility.md has the upgrade notes."
+manual: docs/tutorial/installing.md says how to install, and docs/reference/compatibility.md has the upgrade notes."
 gh release create "$version" --verify-tag --title "etcd-playbook $version" --notes "$notes" "$work"/*

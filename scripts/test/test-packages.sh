@@ -111,7 +111,7 @@ test_debian() {
         test -f /usr/share/man/man1/etcd-playbook-run.1.gz || grep -q man /etc/dpkg/dpkg.cfg.d/*
         test -f /usr/share/bash-completion/completions/etcd-playbook
         test -f /usr/share/etcd-playbook/schemas/playbook.schema.json
-        test -f /usr/share/etcd-playbook/docs/quorum-lost.md
+        test -f /usr/share/etcd-playbook/docs/tasks/quorum-lost.md
         test -f "/usr/lib/systemd/system/etcd-playbook@.timer"
         # Nothing is enabled.
         test -z "$(find /etc/systemd -name "etcd-playbook*")"

@@ -314,7 +314,7 @@ extension Starter {
             name: "check-control-plane",
             text: #"""
                 # yaml-language-server: $schema=playbook.schema.json
-                # For the end of a restore; docs/kubernetes-restore.md describes the steps before it.
+                # For the end of a restore; docs/tasks/kubernetes-restore.md describes the steps before it.
                 #
                 # After a restore, kubectl shows nodes and pods as ready because the snapshot says so. Only new writes prove that the
                 # control plane works. Each of its components renews a lease every few seconds, and this playbook waits for that.
@@ -372,7 +372,7 @@ extension Starter {
                 description: Go back to an older version of etcd, one member at a time, the leader last.
 
                 # Without a command, the run tells you what to do for each member. If it ends early, resume it or run it again: members
-                # that are done are skipped. See docs/upgrading.md.
+                # that are done are skipped. See docs/tasks/upgrading.md.
 
                 inputs:
                   to:
@@ -722,7 +722,7 @@ extension Starter {
             name: "leave-v2",
             text: #"""
                 # yaml-language-server: $schema=playbook.schema.json
-                # For clusters that run etcd 3.4 or 3.5 with --enable-v2=true. docs/upgrading.md has all steps to 3.6.
+                # For clusters that run etcd 3.4 or 3.5 with --enable-v2=true. docs/tasks/upgrading.md has all steps to 3.6.
                 version: 2
                 name: leave-v2
                 description: Move all keys of the v2 API to v3, so that the cluster can be upgraded to etcd 3.6.
@@ -809,7 +809,7 @@ extension Starter {
             name: "rebuild",
             text: #"""
                 # yaml-language-server: $schema=playbook.schema.json
-                # For a lost quorum, or to restore a whole cluster. It needs --allow-command. docs/quorum-lost.md describes it.
+                # For a lost quorum, or to restore a whole cluster. It needs --allow-command. docs/tasks/quorum-lost.md describes it.
                 version: 2
                 name: rebuild
                 description: Rebuild all members from a backup, or from the newest data on the surviving disks.
@@ -875,7 +875,7 @@ extension Starter {
             text: #"""
                 # yaml-language-server: $schema=playbook.schema.json
                 # For a cluster that has lost more than half of its voters for good. If they can come back, wait for them instead.
-                # docs/quorum-lost.md describes the whole recovery.
+                # docs/tasks/quorum-lost.md describes the whole recovery.
                 version: 2
                 name: recover-quorum
                 description: Save the newest data of a cluster that lost its quorum, and prepare a new cluster with it.
@@ -910,7 +910,7 @@ extension Starter {
                       to: ${{ inputs.folder }}/snapshot-${{ run.stamp }}.db
                     timeout: 30m
 
-                  # This writes the directory on this host. docs/quorum-lost.md says how to start the member with it.
+                  # This writes the directory on this host. docs/tasks/quorum-lost.md says how to start the member with it.
                   - id: restore
                     name: Write the data directory of the new member
                     action: restore
@@ -1016,7 +1016,7 @@ extension Starter {
                 name: replace-ca
                 description: Replace the CA of a cluster without an outage, in three stages.
 
-                # Run it once for each stage, and change the clients in between. docs/certificates.md describes the whole change.
+                # Run it once for each stage, and change the clients in between. docs/tasks/certificates.md describes the whole change.
                 #
                 #   trust   every member trusts the old and the new CA
                 #   issue   every certificate is from the new CA
@@ -1449,7 +1449,7 @@ extension Starter {
                 description: Upgrade etcd, one member at a time, the leader last.
 
                 # Without a command, the run tells you what to do for each member. If it ends early, resume it or run it again: members
-                # that are done are skipped. See docs/upgrading.md.
+                # that are done are skipped. See docs/tasks/upgrading.md.
 
                 inputs:
                   to:

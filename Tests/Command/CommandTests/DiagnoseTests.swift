@@ -83,7 +83,7 @@ struct DiagnoseTests {
         try writeFile(folder.file("night.log.gz"), try readBytes(log))
         let command = ["diagnose", "--log", "night.log.gz"]
         let text = try await BuiltCommand.run(command, folder: folder.path)
-        let manual = try String(contentsOf: Self.repository.appending(path: "docs/diagnose.md"), encoding: .utf8)
+        let manual = try String(contentsOf: Self.repository.appending(path: "docs/tasks/diagnose.md"), encoding: .utf8)
         #expect(
             text.status == .exited(1) && manual.contains(text.outputText.drop(while: \.isNewline)), "\(text.outputText)"
         )
@@ -169,7 +169,7 @@ struct DiagnoseTests {
     @Test("explain knows each cause, and the page has its table")
     func manual() async throws {
         let table = try await BuiltCommand.run(["explain", "causes", "--format", "markdown"]).outputText
-        let page = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../docs/causes.md")
+        let page = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../docs/reference/causes.md")
         let text = try String(contentsOf: page, encoding: .utf8)
         #expect(table.contains("slow-disk") && text.contains(table))
         for name in table.matches(of: /\n\| `([a-z-]+)`/).map({ String($0.1) }) {

@@ -7,7 +7,7 @@ import TestSupport
 import Testing
 
 extension Command {
-    /// The promises of docs/security.md for every command. The program lists its commands and their flags, and a command
+    /// The promises of docs/explanations/security.md for every command. The program lists its commands and their flags, and a command
     /// without a use in `CommandScene` fails the test.
     @Suite("The promises of security, for every command", .startsProcesses)
     struct EveryCommand {

@@ -36,7 +36,7 @@ extension Command {
             for name in GuardManual.names {
                 (try await folder.run("explain", name)).expect(0, "guard \(name)", "Checked before:", "Override:")
             }
-            let page = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../docs/guards.md")
+            let page = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../docs/explanations/guards.md")
             let table = try await folder.run("explain", "guards", "--format", "markdown")
             #expect(try String(contentsOf: page, encoding: .utf8).contains(table.output), "\(table)")
         }
@@ -64,10 +64,10 @@ extension Command {
             (try await folder.run("explain", "PE0101")).expect(64, "did you mean EP0101?")
         }
 
-        @Test("docs/diagnostics.md is what the pages say")
+        @Test("docs/reference/validation-errors.md is what the pages say")
         func fresh() async throws {
             let file = URL(filePath: #filePath).deletingLastPathComponent().appending(
-                path: "../../../docs/diagnostics.md")
+                path: "../../../docs/reference/validation-errors.md")
             let written = try String(contentsOf: file, encoding: .utf8)
             let ended = try await folder.run("explain", "--format", "markdown")
             #expect(written == ended.output, "run make generate")

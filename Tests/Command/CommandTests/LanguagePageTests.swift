@@ -29,7 +29,7 @@ extension Command {
 
         /// A block is a playbook, or its steps; the comment that one starts with is the name of its file.
         private static func examples(_ page: String) throws -> [Example] {
-            let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../docs/\(page)")
+            let file = URL(filePath: try DocumentedPage(page).path)
             let text = try String(contentsOf: file, encoding: .utf8)
             // The others are a CronJob and a file with keys.
             let blocks = text.matches(of: /(?s)```yaml\n(.*?)```/).filter {

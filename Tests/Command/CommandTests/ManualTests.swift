@@ -13,9 +13,9 @@ extension Command {
             ((try? FileManager.default.contentsOfDirectory(atPath: "\(DocumentedPage.root)/playbooks")) ?? [])
             .filter { $0.hasSuffix(".yaml") }.map { String($0.dropLast(5)) }.sorted()
 
-        @Test("docs/actions.md is what the actions declare")
+        @Test("docs/reference/actions.md is what the actions declare")
         func fresh() async throws {
-            let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../docs/actions.md")
+            let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../docs/reference/actions.md")
             let written = try String(contentsOf: file, encoding: .utf8)
             let ended = try await folder.run("explain", "actions", "--format", "markdown")
             #expect(written == ended.output, "run make generate")

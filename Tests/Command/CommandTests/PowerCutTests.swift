@@ -5,7 +5,7 @@ import Synchronization
 import TestSupport
 import Testing
 
-/// The way of docs/quorum-lost.md, as the clients of the cluster see it.
+/// The way of docs/tasks/quorum-lost.md, as the clients of the cluster see it.
 @Suite("A cluster that loses its power", .startsProcesses)
 struct PowerCutTests {
     private let folder: PlaybookFolder

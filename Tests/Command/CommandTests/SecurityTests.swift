@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 extension Command {
-    /// The promises of docs/security.md, in its order. Commands and their environment: `SecretStoreTests`; output:
+    /// The promises of docs/explanations/security.md, in its order. Commands and their environment: `SecretStoreTests`; output:
     /// `SecretLeakTests`; each promise for each command: `EveryCommandTests`.
     @Suite("Security", .cluster(.one, on: [.lane, .v35]))
     struct Security {

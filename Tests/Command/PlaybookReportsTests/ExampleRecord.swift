@@ -3,7 +3,7 @@ import PlaybookEngine
 import PlaybookRecord
 import YAMLSyntax
 
-/// The run that `docs/reports.md` shows.
+/// The run that `docs/reference/reports.md` shows.
 enum ExampleRecord {
     static let m1 = MemberReference(id: "8211f1d0f64f3269", name: "m1")
     static let m2 = MemberReference(id: "91bc3c398fb3c146", name: "m2")

@@ -3,10 +3,10 @@ import PlaybookRecord
 import PlaybookReports
 import Testing
 
-/// The examples in `docs/reports.md` are what the formats write. `ETCD_PLAYBOOK_WRITE_DOCS=1` writes them again.
+/// The examples in `docs/reference/reports.md` are what the formats write. `ETCD_PLAYBOOK_WRITE_DOCS=1` writes them again.
 @Suite struct ReportsPageTests {
     private static let path = URL(filePath: #filePath).deletingLastPathComponent()
-        .appending(path: "../../../docs/reports.md").standardizedFileURL.path
+        .appending(path: "../../../docs/reference/reports.md").standardizedFileURL.path
 
     private static func example(_ name: String) throws -> String? {
         try ReportFormat(rawValue: name)?.render(ExampleRecord.record, Redactor())

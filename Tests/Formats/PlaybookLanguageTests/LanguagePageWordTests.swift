@@ -3,14 +3,14 @@ import PlaybookLanguage
 import Testing
 import YAMLSyntax
 
-/// `docs/language.md` leaves no word of the language out.
+/// `docs/reference/language.md` leaves no word of the language out.
 @Suite("The page on the language")
 struct LanguagePageWordTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../..")
     private let page: String
 
     init() throws {
-        page = try String(contentsOf: Self.root.appending(path: "docs/language.md"), encoding: .utf8)
+        page = try String(contentsOf: Self.root.appending(path: "docs/reference/language.md"), encoding: .utf8)
     }
 
     @Test(

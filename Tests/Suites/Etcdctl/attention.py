@@ -19,7 +19,7 @@ from lost_writes import lose_writes
 from nights import QUOTA, Receiver, Secured, night, put_keys
 from world import TOOL, Cluster
 
-MANUAL = Path(__file__).parents[3] / "docs/reports.md"
+MANUAL = Path(__file__).parents[3] / "docs/reference/reports.md"
 SERIES = "quiet", "text", "contexts/a"
 
 

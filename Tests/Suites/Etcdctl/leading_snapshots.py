@@ -170,7 +170,7 @@ def after_a_failed_context():
 def unit_attempts():
     """The packaged unit and the manual's override repeat only a run that has saved nothing."""
     unit = (REPOSITORY / "packaging/systemd/etcd-playbook@.service").read_text()
-    manual = (REPOSITORY / "docs/schedule.md").read_text().replace("\\\n", "")
+    manual = (REPOSITORY / "docs/tasks/schedule.md").read_text().replace("\\\n", "")
     repeated = [int(code) for code in re.search("^RestartForceExitStatus=(.*)", unit, re.MULTILINE)[1].split()]
     commands = re.findall(r"^ExecStart=\S+ run \S+ (.*)", unit + manual, re.MULTILINE)
     assert len(commands) > 1 and all("--lock-timeout" in flags for flags in commands), commands

@@ -1,4 +1,4 @@
-"""The trials of docs/chart.md: real Helm installs the chart, and real kubelets run its jobs from the image."""
+"""The trials of docs/tasks/chart.md: real Helm installs the chart, and real kubelets run its jobs from the image."""
 
 import functools
 import json

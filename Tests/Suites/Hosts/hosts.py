@@ -1,6 +1,7 @@
 """The hosts of lab.sh or kubeadm-lab.sh, and the blocks of the docs that run on them."""
 
 import contextlib
+import glob
 import os
 import re
 import subprocess
@@ -27,7 +28,8 @@ def write(host, path, text, mode="644"):
 
 def block(page, words):
     """The one block of a page of the docs that has these words, outputs aside."""
-    with open(f"{HERE}/../../../docs/{page}") as file:
+    [path] = glob.glob(f"{HERE}/../../../docs/*/{page}")
+    with open(path) as file:
         fences = re.findall(r"^ *```(\w+)\n(.*?)^ *```", file.read(), re.M | re.S)
     blocks = [text for language, text in fences if words in text and language != "output"]
     assert len(blocks) == 1, f"{page} has {len(blocks)} blocks with {words}"

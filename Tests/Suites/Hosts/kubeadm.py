@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The trials of `scripts/test/test-hosts.sh kubeadm`: docs/kubernetes-restore.md on the nodes of kubeadm-lab.sh.
+"""The trials of `scripts/test/test-hosts.sh kubeadm`: docs/tasks/kubernetes-restore.md on the nodes of kubeadm-lab.sh.
 
 Arguments are prefixes of names. The first failure ends the run, because the trials share the control plane.
 """

@@ -43,7 +43,7 @@ class Rebuilds:
         self.write()
         self.tool("snapshot save backup.db overwrite=true --yes")
         self.tool(f"do put key={self.prefix}unwanted value=x --yes")
-        return block("helm.md", "do rebuild from=").strip() + " --confirm rebuild"
+        return block("statefulset.md", "do rebuild from=").strip() + " --confirm rebuild"
 
     def lose_quorum(self):
         """Corrupts two databases, and returns the command that repairs the cluster."""
@@ -55,7 +55,7 @@ class Rebuilds:
         # kubectl's own wait can miss the deletion of a pod that comes back with the same name.
         on("m1", f"{KUBECTL} delete pod etcd-1 etcd-2 --wait=false")
         eventually("m1", f"! {KUBECTL} get pods -l app=etcd -o json | grep deletionTimestamp", 300)
-        return block("helm.md", "do rebuild --statefulset").strip() + " --confirm rebuild"
+        return block("statefulset.md", "do rebuild --statefulset").strip() + " --confirm rebuild"
 
     def repeatedly(self, times=3):
         expect(self.run(self.roll_back(), 3), "no shell", "image=")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The trials of `scripts/test/test-hosts.sh pods`: docs/helm.md on a StatefulSet whose image has no shell, and
-docs/chart.md.
+"""The trials of `scripts/test/test-hosts.sh pods`: docs/tasks/statefulset.md on a StatefulSet whose image has no shell, and
+docs/tasks/chart.md.
 
 Arguments are prefixes of names. The trials share the StatefulSet, so the first failure ends the run.
 """
@@ -18,7 +18,7 @@ from pod_rebuilds import Rebuilds
 
 from hosts import MEMBERS, block, each, eventually, expect, install_package, on, write
 
-PAGE, PODS, SERVICE = "helm.md", "--statefulset shop/etcd", "10.96.0.50"
+PAGE, PODS, SERVICE = "statefulset.md", "--statefulset shop/etcd", "10.96.0.50"
 DOMAIN = "etcd-headless.shop.svc.cluster.local"
 LABELS = {"app": "etcd"}
 PLAYBOOKS = "/usr/share/etcd-playbook/playbooks"

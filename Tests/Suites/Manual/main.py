@@ -52,7 +52,7 @@ def main():
     parser.add_argument("names", nargs="*", metavar="PAGE", help="only these pages, such as members.md")
     arguments = parser.parse_args()
 
-    paths = {path.name: path for path in [REPOSITORY / "README.md", *sorted(REPOSITORY.glob("docs/*.md"))]}
+    paths = {path.name: path for path in [REPOSITORY / "README.md", *sorted(REPOSITORY.glob("docs/*/*.md"))]}
     if unknown := {*arguments.names, *SCENES} - set(paths):
         parser.error(f"there is no page {', '.join(unknown)}")
     names = arguments.names or [name for name, path in paths.items() if name in SCENES or Page(path).outputs]

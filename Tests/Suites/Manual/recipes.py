@@ -1,4 +1,4 @@
-"""The recipes for other software. docs/support.md says what each of them covers."""
+"""The recipes for other software. docs/reference/support.md says what each of them covers."""
 
 import base64
 import contextlib

@@ -1,4 +1,4 @@
-"""Runs the main jobs through each way to a cluster, and compares the results with the table in docs/connecting.md.
+"""Runs the main jobs through each way to a cluster, and compares the results with the table in docs/tasks/connecting.md.
 
 A job is done if etcd itself shows its result. It is refused if it has changed nothing and names the true reason.
 """
@@ -168,7 +168,7 @@ JOBS = {
 
 def documented():
     """The cells of the table, by way and job."""
-    with open(f"{REPOSITORY}/docs/connecting.md") as file:
+    with open(f"{REPOSITORY}/docs/tasks/connecting.md") as file:
         rows = [[cell.strip() for cell in line.strip("|\n").split("|")] for line in file if line.startswith("|")]
     ways = next(row for row in rows if row[0] == "job")[1:]
     return {

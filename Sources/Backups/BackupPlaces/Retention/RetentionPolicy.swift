@@ -2,7 +2,7 @@ import PlaybookRecord
 
 /// Decides which backups stay, and which go first if room is short. It reads and changes nothing.
 ///
-/// The numbers of the rules are those of "Which backups stay" in `docs/backups.md`.
+/// The numbers of the rules are those of "Which backups stay" in `docs/tasks/backups.md`.
 package struct RetentionPolicy: Sendable {
     /// Why a backup stays once the new one exists.
     struct Reasons: OptionSet {

@@ -211,7 +211,7 @@ package struct ContextFile: Sendable {
 
     private func bytes() throws(SessionFailure) -> [UInt8] {
         do throws(UnreadableFile) { return try YAMLFile.read(path) } catch {
-            let help = "define your clusters in that file; docs/connecting.md has an example"
+            let help = "define your clusters in that file; docs/tasks/connecting.md has an example"
             throw SessionFailure(.configuration, "\(path) cannot be read: \(error.reason)", help: help)
         }
     }

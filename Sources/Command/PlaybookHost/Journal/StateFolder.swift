@@ -141,7 +141,7 @@ extension SessionFailure {
     fileprivate static func openFolder(_ path: String, _ rule: String) -> SessionFailure {
         SessionFailure(
             .inputMissing, "the directory of journals \(path) \(rule): other users may have changed the journals in it",
-            help: "check who can write to it before you change its mode; docs/security.md explains why")
+            help: "check who can write to it before you change its mode; docs/explanations/security.md explains why")
     }
 
     fileprivate static func openJournal(_ path: String) -> SessionFailure {

@@ -13,7 +13,7 @@ package enum CauseManual {
         return page.text
     }
 
-    /// The table in `docs/causes.md`.
+    /// The table in `docs/reference/causes.md`.
     package static var markdown: String {
         "| cause | found if |\n| --- | --- |\n" + Cause.allCases.map { "| `\($0.rawValue)` | \($0.rule) |\n" }.joined()
     }

@@ -46,7 +46,7 @@ package struct DiagnosticManual {
 
     // MARK: For a reader of files
 
-    /// `docs/diagnostics.md`.
+    /// `docs/reference/validation-errors.md`.
     package func markdown() -> String {
         var text = """
             # Diagnostics

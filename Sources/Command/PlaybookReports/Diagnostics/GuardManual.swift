@@ -46,7 +46,7 @@ package enum GuardManual {
         return page.text
     }
 
-    /// The table in `docs/guards.md`.
+    /// The table in `docs/explanations/guards.md`.
     package static var markdown: String {
         "| guard | checks | before | override |\n| --- | --- | --- | --- |\n"
             + entries.map { "| `\($0.name)` | \($0.checks) | \($0.changes) | \($0.override ?? "none") |\n" }.joined()

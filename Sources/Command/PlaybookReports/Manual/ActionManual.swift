@@ -56,7 +56,7 @@ package struct ActionManual {
 
     // MARK: For a reader of files
 
-    /// `docs/actions.md`.
+    /// `docs/reference/actions.md`.
     package func markdown() -> String {
         var text = """
             # Actions

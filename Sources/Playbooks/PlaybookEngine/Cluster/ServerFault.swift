@@ -3,7 +3,7 @@ package import PlaybookRecord
 
 /// A known bug in etcd that affects maintenance, from etcd's changelogs up to 3.4.45, 3.5.36, 3.6.17 and 3.7.4.
 ///
-/// This is the only list. docs/upgrading.md shows it, and a test compares the two.
+/// This is the only list. docs/tasks/upgrading.md shows it, and a test compares the two.
 package struct ServerFault: Sendable {
     let occasions: Set<FaultOccasion>
     let what: String

@@ -128,7 +128,7 @@ extension Command {
 
         @Test("Every link leads to a file and a heading", arguments: DocumentedPage.all + ["../CONTRIBUTING.md"])
         func links(_ name: String) throws {
-            let page = URL(filePath: "\(DocumentedPage.root)/docs/\(name)").standardized
+            let page = URL(filePath: try DocumentedPage(name).path).standardized
             let text = try DocumentedPage(name).text.replacing(/(?s)```.*?```/, with: "")
             for link in text.matches(of: /\]\(([^):#]*)(?:#([^)]*))?\)/) {
                 let target =
@@ -147,7 +147,7 @@ extension Command {
             }
         }
 
-        @Test("docs/commands.md is what the help says")
+        @Test("docs/reference/commands.md is what the help says")
         func reference() async throws {
             let script = "\(DocumentedPage.root)/scripts/generate/command-reference.py"
             let ended = try await PlaybookFolder().shell("python3 '\(script)' \"$ETCD_PLAYBOOK\"")

@@ -5,20 +5,23 @@ import YAMLSyntax
 /// A page of `docs/`, with the files in it.
 struct DocumentedPage {
     let name: String
+    let path: String
     let text: String
 
     static let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../..")
         .standardizedFileURL.path
 
+    /// - Parameter name: the name of the file, or its path from `docs/`.
     init(_ name: String) throws {
         self.name = name
-        text = try String(contentsOfFile: "\(Self.root)/docs/\(name)", encoding: .utf8)
+        path = "\(Self.root)/docs/\(Self.all.first { $0.hasSuffix("/" + name) } ?? name)"
+        text = try String(contentsOfFile: path, encoding: .utf8)
     }
 
-    /// All pages, and the README.
+    /// The paths of all pages, and of the README.
     static let all =
-        ((try? FileManager.default.contentsOfDirectory(atPath: "\(root)/docs")) ?? []).filter { $0.hasSuffix(".md") }
-        .sorted() + ["../README.md"]
+        ((try? FileManager.default.subpathsOfDirectory(atPath: "\(root)/docs")) ?? []).filter { $0.hasSuffix(".md") }
+        .map { $0.contains("/") ? $0 : "./" + $0 }.sorted() + ["../README.md"]
 
     /// The content of the blocks in one language.
     func blocks(_ language: String) -> [String] {

@@ -4,7 +4,7 @@ import Foundation
 import TestSupport
 import Testing
 
-/// What docs/kubernetes.md and docs/kubernetes-restore.md promise, on the nodes of each distribution.
+/// What docs/tasks/kubernetes.md and docs/tasks/kubernetes-restore.md promise, on the nodes of each distribution.
 @Suite("Distributions of Kubernetes", .needsServers)
 struct DistributionTests {
     @Test("The commands work on one node", .startsProcesses, arguments: [KubernetesDistribution.k3s, .openshift])
