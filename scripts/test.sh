@@ -33,6 +33,22 @@ if [[ ${1:-} != unit || " $* " =~ \ (smoke|servers|long)\  ]]; then choose_etcd;
 # A login allows 1,024 open files at first, and one process of tests runs many clusters and proxies.
 if [ "$(ulimit -Sn)" -lt 8192 ]; then ulimit -Sn 8192 2>/dev/null || ulimit -Sn hard; fi
 
+# If each filter begins with the name of a test target, only those targets are built.
+targets=() previous=''
+for argument in "$@"; do
+    if [ "$previous" = --filter ]; then
+        name=${argument%%[./]*}
+        if [[ $argument != *'|'* && $name =~ ^[A-Za-z0-9]+Tests$ ]] && compgen -G "Tests/*/$name/" >/dev/null; then
+            targets+=("$name")
+        else
+            targets=()
+            break
+        fi
+    fi
+    previous=$argument
+done
+if [ "${#targets[@]}" -gt 0 ]; then export ETCD_PLAYBOOK_TEST_TARGETS=${ETCD_PLAYBOOK_TEST_TARGETS:-$(IFS=,; echo "${targets[*]}")}; fi
+
 scripts/build.sh --tests >&2
 programs=("$(scripts/build.sh --show-bin-path)"/*PackageTests.xctest)
 exec python3 scripts/test/test-lanes.py "${programs[0]}" "$@"

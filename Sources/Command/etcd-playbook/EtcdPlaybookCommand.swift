@@ -7,8 +7,19 @@ struct EtcdPlaybookCommand: ParsableCommand {
         commandName: "etcd-playbook",
         abstract: "Run etcd maintenance from a YAML playbook.",
         discussion: """
-            Try it on a temporary cluster:
-              etcd-playbook sandbox --members 3
+            The main jobs, each after "etcd-playbook":
+              health, diagnose             check a cluster, find a cause
+              run backup                   save a snapshot, and delete old ones
+              run rolling-defragmentation  reclaim space, one member at a time
+              do restart                   restart the members, one at a time
+              run upgrade                  upgrade etcd, one member at a time
+              run replace-member           replace a member that has failed
+              undelete                     restore deleted keys
+              do rebuild                   rebuild a cluster from disks or a backup
+              sandbox                      try all this on a temporary cluster
+
+            The manual begins at docs/README.md in the archive and the sources. The Debian package has it in \
+            /usr/share/etcd-playbook/docs.
 
             These commands take the arguments of etcdctl:
               get, put, del, watch, lease, user, role, auth

@@ -67,6 +67,7 @@ package struct SingleStep {
             throw UsageError("unknown action \"\(name)\"; \(near)etcd-playbook explain actions lists them all")
         }
         action = declaration.name
+        let given = given.map(\.asArgument)
         let empty = EmptyArguments(given, of: action)
         emptyArgument = empty.refusal
         warnings = empty.warnings

@@ -16,6 +16,20 @@ package struct InputSetting: Sendable {
         name = String(decoding: bytes[..<equals], as: UTF8.self)
         text = String(decoding: bytes[(equals + 1)...], as: UTF8.self)
     }
+
+    /// The value of `--set`. The names of inputs have `_`, but the operator may type `-`.
+    package static func input(_ argument: String) throws(UsageError) -> InputSetting {
+        var setting = try InputSetting(argument)
+        setting.name.replace("-", with: "_")
+        return setting
+    }
+
+    /// The setting as an argument of an action. Those names have `-`, but the operator may type `_`.
+    var asArgument: InputSetting {
+        var setting = self
+        setting.name.replace("_", with: "-")
+        return setting
+    }
 }
 
 /// The values of a command line as a playbook has them.

@@ -16,7 +16,7 @@ struct RehearseCommand: ClusterCommand {
             Examples:
               etcd-playbook rehearse weekly.yaml --endpoints http://127.0.0.1:2379
               etcd-playbook rehearse weekly.yaml --down m2
-              etcd-playbook rehearse rehearse-backup.yaml --snapshot /var/backups/etcd
+              etcd-playbook rehearse rehearse-backup --snapshot /var/backups/etcd
 
             The copy is restored from a snapshot, and runs as etcd processes on this host. It has as many members as \
             the cluster. The live cluster only sends a snapshot, and with --snapshot it is not contacted at all. Steps \
@@ -87,6 +87,7 @@ struct RehearseCommand: ClusterCommand {
     func run(_ typed: TypedLine) async throws {
         let output = CommandOutput(typed)
         var request = playbook.request(file, typed)
+        request.source.findBuiltIn(output)
         request.source.findBuiltIn(output)
         request.isOnlyRehearsed = true
         request.connection.clusterFile = typed.connection.flags.clusterFile

@@ -7,7 +7,7 @@ struct PlaybookOptions: ParsableArguments {
     @Option(
         name: .customLong("set"),
         help: ArgumentHelp("Set an input; can be repeated.", valueName: "name=value"), completion: .inputName,
-        transform: InputSetting.init)
+        transform: InputSetting.input)
     var settings: [InputSetting] = []
 
     @Option(

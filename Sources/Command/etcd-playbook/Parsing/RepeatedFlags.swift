@@ -57,7 +57,7 @@ struct RepeatedFlags {
             return dialect != .playbook || FlagTable.run[name] ?? FlagTable.own[name] == nil ? "--\(name)" : nil
         }
         guard let value = token.value else { return nil }
-        if name == "set" { return (try? InputSetting(value)).map { "--set \($0.name)" } }
+        if name == "set" { return (try? InputSetting.input(value)).map { "--set \($0.name)" } }
         return kind.addsUp ? nil : "--\(FlagTable.synonyms[name] ?? name)"
     }
 

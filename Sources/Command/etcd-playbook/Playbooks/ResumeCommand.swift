@@ -48,7 +48,7 @@ struct ResumeCommand: ClusterCommand {
             """
             Set an input that was not stored in the journal because it contained a secret; can be repeated.
             """, valueName: "name=value"),
-        transform: InputSetting.init)
+        transform: InputSetting.input)
     var settings: [InputSetting] = []
 
     @Flag(help: "Allow the playbook to run its commands, such as commands that restart members or print secrets.")
