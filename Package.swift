@@ -10,7 +10,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
             "EtcdctlDialect",
             "PlaybookJobs", "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine",
             "ClusterReading",
-            "MemberHost", "ClusterObservation", "KubernetesPods", "BackupPlaces", "EtcdSnapshot", "PlaybookRecord",
+            "MemberHost", "ClusterObservation", "KubernetesPods", "BackupStorage", "EtcdSnapshot", "PlaybookRecord",
             "PlaybookLanguage", "Diagnosis",
             "EtcdSandbox", "EtcdClientYAML", "EtcdClient", "YAMLSyntax", "SystemTools", "CProgramImage",
             "ArgumentParser",
@@ -18,13 +18,13 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
         "EtcdctlDialect": [
             "PlaybookJobs", "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine",
             "ClusterReading",
-            "ClusterObservation", "KubernetesPods", "BackupPlaces", "EtcdSnapshot", "PlaybookRecord",
+            "ClusterObservation", "KubernetesPods", "BackupStorage", "EtcdSnapshot", "PlaybookRecord",
             "PlaybookLanguage", "EtcdClient", "YAMLSyntax", "SystemTools",
         ],
         "PlaybookJobs": [
             "PlaybookHost", "PlaybookReports", "PlaybookActions", "ClusterBackup", "PlaybookEngine", "ClusterReading",
             "Diagnosis",
-            "MemberHost", "EtcdLogs", "ClusterObservation", "KubernetesPods", "BackupPlaces", "EtcdSnapshot",
+            "MemberHost", "EtcdLogs", "ClusterObservation", "KubernetesPods", "BackupStorage", "EtcdSnapshot",
             "PlaybookRecord",
             "PlaybookLanguage", "EtcdSandbox", "EtcdClient", "YAMLSyntax", "SystemTools",
         ],
@@ -41,12 +41,12 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
         "PlaybookActions": [
             "ClusterBackup", "PlaybookEngine", "ClusterReading", "Diagnosis", "MemberHost", "ClusterObservation",
             "KubernetesPods",
-            "BackupPlaces",
+            "BackupStorage",
             "ObjectStorage", "EtcdSnapshot", "KubernetesObjects", "PlaybookRecord", "PlaybookLanguage", "EtcdV2Client",
             "EtcdClient", "YAMLSyntax", "CurlHTTP", "HTTPCommon", "SystemTools", "Digests",
         ],
         "ClusterBackup": [
-            "ClusterReading", "ClusterObservation", "BackupPlaces", "EtcdSnapshot", "KubernetesObjects",
+            "ClusterReading", "ClusterObservation", "BackupStorage", "EtcdSnapshot", "KubernetesObjects",
             "PlaybookRecord", "PlaybookLanguage", "EtcdClient", "SystemTools", "Digests",
         ],
         "PlaybookEngine": [
@@ -77,7 +77,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
     ],
     // The files of etcd, and where they are kept.
     "Backups": [
-        "BackupPlaces": [
+        "BackupStorage": [
             "ObjectStorage", "EtcdSnapshot", "PlaybookRecord", "PlaybookLanguage", "SystemTools", "Digests",
         ],
         "ObjectStorage": ["CurlHTTP", "HTTPCommon", "SystemTools", "Digests", "ShellQuoting"],
@@ -129,13 +129,13 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [String]>> = [
 let tests: KeyValuePairs<String, [String]> = [
     "ArchitectureTests": [],
     "CurlHTTPTests": ["CurlHTTP", "HTTPCommon", "EtcdSandbox", "SystemTools", "TestSupport"],
-    "BackupPlacesTests": [
-        "BackupPlaces", "PlaybookRecord", "ObjectStorage", "EtcdSnapshot", "EtcdSandbox", "CurlHTTP", "Digests",
+    "BackupStorageTests": [
+        "BackupStorage", "PlaybookRecord", "ObjectStorage", "EtcdSnapshot", "EtcdSandbox", "CurlHTTP", "Digests",
         "PlaybookLanguage",
         "SystemTools", "TestSupport",
     ],
     "ClusterBackupTests": [
-        "ClusterBackup", "BackupPlaces", "PlaybookEngine", "ClusterReading", "ClusterObservation", "PlaybookRecord",
+        "ClusterBackup", "BackupStorage", "PlaybookEngine", "ClusterReading", "ClusterObservation", "PlaybookRecord",
         "EtcdSnapshot",
         "EtcdSandbox", "EtcdClient", "Digests", "SystemTools", "TestSupport",
     ],
@@ -190,7 +190,7 @@ let tests: KeyValuePairs<String, [String]> = [
     "PlaybookActionsTests": [
         "Diagnosis", "MemberHost", "PlaybookActions", "PlaybookReports", "PlaybookEngine", "ClusterReading",
         "ClusterObservation",
-        "PlaybookRecord", "PlaybookLanguage", "ClusterBackup", "BackupPlaces", "KubernetesObjects", "YAMLSyntax",
+        "PlaybookRecord", "PlaybookLanguage", "ClusterBackup", "BackupStorage", "KubernetesObjects", "YAMLSyntax",
         "EtcdV2Client", "EtcdClient", "EtcdSandbox", "SystemTools", "TestSupport", "SwiftProtobuf",
     ],
     "PlaybookReportsTests": [
@@ -268,7 +268,7 @@ for (layer, targets) in layers {
 let support = [
     "PlaybookEngine", "ClusterReading", "ClusterObservation", "PlaybookRecord", "PlaybookLanguage", "EtcdSandbox",
     "EtcdClient",
-    "EtcdProtos", "BackupPlaces", "ObjectStorage", "CurlHTTP", "Digests", "SystemTools", "SwiftProtobuf",
+    "EtcdProtos", "BackupStorage", "ObjectStorage", "CurlHTTP", "Digests", "SystemTools", "SwiftProtobuf",
     "CTestWidth",
 ]
 package.targets.append(.target(name: "CTestWidth", path: "Tests/CTestWidth"))
@@ -298,7 +298,7 @@ if Context.environment["ETCD_PLAYBOOK_BENCHMARKS"] != nil {
 if Context.environment["ETCD_PLAYBOOK_FUZZERS"] != nil {
     let fuzzers: KeyValuePairs<String, [Target.Dependency]> = [
         "FuzzYAML": ["PlaybookReports"], "FuzzExpressions": ["PlaybookLanguage"], "FuzzValues": ["PlaybookLanguage"],
-        "FuzzSnapshot": ["EtcdSnapshot"], "FuzzSegment": ["EtcdSnapshot"], "FuzzAge": ["BackupPlaces"],
+        "FuzzSnapshot": ["EtcdSnapshot"], "FuzzSegment": ["EtcdSnapshot"], "FuzzAge": ["BackupStorage"],
         "FuzzXML": ["ObjectStorage"], "FuzzAWSSettings": ["ObjectStorage"], "FuzzLogs": ["Diagnosis"],
         "FuzzUnits": ["MemberHost"],
     ]

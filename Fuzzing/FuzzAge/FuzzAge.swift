@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import Driver
 
 // An encrypted file, binary or armored, and a file with keys. The key is that of the stored files of the tests.

@@ -3,7 +3,7 @@ import Testing
 
 @Suite("Clients of actions")
 struct ActionClientTests {
-    // The compiler keeps the run's client inside `Performer`. It cannot stop an action from opening a second connection.
+    // The compiler keeps the run's client inside `ChangeExecutor`. It cannot stop an action from opening a second connection.
     @Test("No action names the type of an unguarded client")
     func unguarded() throws {
         let files = try Repository.files("Sources/Playbooks/PlaybookActions", endings: [".swift"])

@@ -71,7 +71,8 @@ extension PlaybookSession {
         var setting = planned.setting
         setting.journal = journal
         guard !before.isEmpty else { return await Runner.run(planned.plan, setting) }
-        (setting.history, setting.consent.assumption) = (ParsedJournal(before), assumption)
+        setting.history = ParsedJournal(before)
+        setting.consent.assumption = assumption
         return await Runner.resume(setting)
     }
 }

@@ -80,9 +80,12 @@ package final class QuietCluster: EtcdTransport {
         status.version = "3.6.5"
         status.storageVersion = "3.6.0"
         status.leader = members.first?.id ?? 0
-        (status.raftTerm, status.raftIndex) = (header.raftTerm, UInt64(header.revision))
+        status.raftTerm = header.raftTerm
+        status.raftIndex = UInt64(header.revision)
         status.raftAppliedIndex = status.raftIndex
-        (status.dbSize, status.dbSizeInUse, status.dbSizeQuota) = (40_960, 20_480, 2_147_483_648)
+        status.dbSize = 40_960
+        status.dbSizeInUse = 20_480
+        status.dbSizeQuota = 2_147_483_648
         return status
     }
 }
@@ -271,8 +274,10 @@ extension TxnResponse.OperationResponse {
 extension ResponseHeader {
     fileprivate var message: Etcdserverpb_ResponseHeader {
         var message = Etcdserverpb_ResponseHeader()
-        (message.clusterID, message.memberID) = (clusterID, memberID)
-        (message.revision, message.raftTerm) = (revision, raftTerm)
+        message.clusterID = clusterID
+        message.memberID = memberID
+        message.revision = revision
+        message.raftTerm = raftTerm
         return message
     }
 }

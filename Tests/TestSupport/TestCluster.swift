@@ -161,7 +161,8 @@ extension ClusterOptions {
     package var steady: ClusterOptions {
         guard members > 1 else { return self }
         var options = self
-        (options.heartbeat, options.election) = (.milliseconds(100), .seconds(3))
+        options.heartbeat = .milliseconds(100)
+        options.election = .seconds(3)
         return options
     }
 }

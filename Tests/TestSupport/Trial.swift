@@ -37,12 +37,12 @@ struct Trial: Action {
     }
 
     func act(
-        _ seen: Void, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Void, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         let attempts = Trials.note(mark, in: book)
         if changes {
             let effect = Effect("put", .key(KeyText(Array("trials/\(book)".utf8))))
-            _ = try await performer.perform(effect) { client in
+            _ = try await executor.perform(effect) { client in
                 try await client.txn(Txn(then: [.put(PutRequest(key: "trials/\(book)", value: mark))]))
             }
         }
@@ -68,8 +68,8 @@ struct TrialOnce: Action {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) {}
     func predict(_ seen: Void) -> Prediction<Trial.Outputs> { trial.predict(seen) }
     func act(
-        _ seen: Void, _ prediction: Prediction<Trial.Outputs>, through performer: Performer
-    ) async throws(StepFailure) -> Trial.Outputs { try await trial.act(seen, prediction, through: performer) }
+        _ seen: Void, _ prediction: Prediction<Trial.Outputs>, through executor: ChangeExecutor
+    ) async throws(StepFailure) -> Trial.Outputs { try await trial.act(seen, prediction, through: executor) }
 }
 
 /// What the trials noted, by book.

@@ -30,6 +30,13 @@ if grep -rnE --include='*.swift' '^[^/]*\basync let\b' Sources; then
     exit 1
 fi
 
+# A line does one thing. Only a swap needs both assignments at once.
+name='[\w.$?\[\] +-]+'
+if grep -nP "(^ *|\{ | in |: )(?!\(($name), ($name)\) = \(\3, \2\))\([a-z_][\w.$?\[\] +-]*(, $name)+\) =( \(|$)" "${existing[@]}"; then
+    echo 'lint: write one assignment in each statement' >&2
+    exit 1
+fi
+
 # Phrases that readers do not search for, and do not understand at once. Generated pages are left out.
 phrases='answers? nobody|gone on with|puts out|anew|nobody can tell|is wanted here|stands above|to go over|once more|mends?'
 mapfile -t pages < <(scripts/lint/list-files.sh -- '*.md' | grep -vE '^docs/reference/(actions|commands|validation-errors)\.md$')

@@ -38,7 +38,7 @@ SMOKE = [
     r"EtcdClientTests\.OnClusters/(Auth|MutualTLS)/",
 ]
 LONG = "|".join([
-    r"BackupPlacesTests\.RealStoreTests/",
+    r"BackupStorageTests\.RealStoreTests/",
     r"ClusterBackupTests\.SimulatedHistoryTests/atLength",
     r"CommandTests\.PowerCutTests/",
     r"CommandTests\.ApplicationTests/\w*[aA]tLength",
@@ -59,7 +59,7 @@ SAMPLED = "|".join([
     r"CommandTests\.RebuildTests/(everyLine|random|choice|statefulSet)",
     r"CommandTests\.Command/HostileFiles/flooded",
     r"CommandTests\.UnattendedBackupTests/year",
-    r"BackupPlacesTests\.RetentionYearTests/simulated",
+    r"BackupStorageTests\.RetentionYearTests/simulated",
     r"ClusterBackupTests\.(WaitingFilesTests/kills|SimulatedHistoryTests/some)",
     r"EtcdSnapshotTests\.DataFoldersOnClusters/damageAnywhere",
     r"DiagnosisTests\.(RecordedLogTests/disguised|RandomLogTests/mangled)",

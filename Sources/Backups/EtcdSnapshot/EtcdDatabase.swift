@@ -39,7 +39,8 @@ public final class EtcdDatabase: Sendable {
     init(_ file: BoltFile, lost: [String]? = nil) {
         self.file = file
         self.lost = lost
-        (changes, log) = (DatabaseChanges(), nil)
+        changes = DatabaseChanges()
+        log = nil
     }
 
     /// The path of the file.

@@ -36,7 +36,8 @@ package struct KubernetesName: Sendable, Hashable, CustomStringConvertible {
 
     private init?(_ kind: String, _ names: ArraySlice<String>, isNamespaced: Bool) {
         guard names.count == (isNamespaced ? 2 : 1), let name = names.last else { return nil }
-        (self.kind, self.name) = (kind, name)
+        self.kind = kind
+        self.name = name
         namespace = isNamespaced ? names.first : nil
     }
 
@@ -128,5 +129,9 @@ package enum KubernetesChoice: Sendable, Hashable {
 }
 
 extension KubernetesName {
-    fileprivate init(kind: String, name: String) { (self.kind, namespace, self.name) = (kind, nil, name) }
+    fileprivate init(kind: String, name: String) {
+        self.kind = kind
+        namespace = nil
+        self.name = name
+    }
 }

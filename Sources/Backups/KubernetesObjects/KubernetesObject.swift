@@ -109,7 +109,8 @@ extension KubernetesObject {
                 if number == 5, case .integer(let port) = value, port > 0 { ports.insert(port) }
             }
         }
-        (clusterAddresses, nodePorts) = (addresses.subtracting(["", "None"]), ports)
+        clusterAddresses = addresses.subtracting(["", "None"])
+        nodePorts = ports
     }
 }
 

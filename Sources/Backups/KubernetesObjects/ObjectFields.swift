@@ -17,7 +17,8 @@ package struct ObjectFields: Sendable {
             guard let first = value.first(where: { $0 > 0x20 }), "{[".utf8.contains(first),
                 let tree = try? JSONDecoder().decode(JSONTree.self, from: Data(value))
             else { return nil }
-            (json, all) = (tree, tree.leaves(at: []))
+            json = tree
+            all = tree.leaves(at: [])
             kind = all.first { $0.path == "kind" }?.value.filter { $0 != "\"" }
             return
         }

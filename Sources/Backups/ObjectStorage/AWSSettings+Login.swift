@@ -121,9 +121,11 @@ extension AWSSettings {
         switch name.lowercased() {
         case "ec2instancemetadata": return try allowedInstanceRole(for: profile)
         case "environment":
-            (login, variables) = (keysInEnvironment.map(Login.keys), "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+            login = keysInEnvironment.map(Login.keys)
+            variables = "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
         case "ecscontainer":
-            (login, variables) = (try ContainerRole(environment).map(Login.container), ContainerRole.variables)
+            login = try ContainerRole(environment).map(Login.container)
+            variables = ContainerRole.variables
         default:
             throw profile.problem(
                 "has the unknown credential_source \"\(name)\"",

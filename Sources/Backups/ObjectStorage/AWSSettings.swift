@@ -27,7 +27,8 @@ package struct AWSSettings: Sendable {
     package init(
         profile: String? = nil, environment: [String: String], read: (String) -> String?
     ) throws(StoreError) {
-        (self.environment, isProfileChosen) = (environment, profile != nil)
+        self.environment = environment
+        isProfileChosen = profile != nil
         let configFile = environment.path("AWS_CONFIG_FILE", otherwise: "~/.aws/config")
         let keysFile = environment.path("AWS_SHARED_CREDENTIALS_FILE", otherwise: "~/.aws/credentials")
         config = ProfileFile(read(configFile) ?? "")

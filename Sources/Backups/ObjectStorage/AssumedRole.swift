@@ -82,7 +82,7 @@ package struct AssumedRole: Sendable, Equatable {
     ) async throws(StoreError) -> IssuedKeys {
         let configuration = HTTPClientConfiguration(
             tls: HTTPTLSSettings(trustedCAFile: service.authorities), connectTimeout: .seconds(5), usesProxies: true)
-        let server = KeyService(
+        let server = CredentialService(
             failure: "the role \(name) cannot be assumed", advice: advice, configuration: configuration,
             limit: .seconds(30))
         let answer = try await server.send(request, body: body) { Self.reason($0, hiding: token) }

@@ -33,12 +33,13 @@ package final class Bucket: Sendable {
     package let settings: BucketSettings
     let http: HTTPClient
     /// For how many seconds a download may be silent. Other requests may take twice as long, as in the AWS tools.
-    let patience: Int
+    let timeout: Int
     private let hasConditions = Atomic(true)
     private static let tries = 5
 
-    package init(_ settings: BucketSettings, patience: Int = 30) {
-        (self.settings, self.patience) = (settings, patience)
+    package init(_ settings: BucketSettings, timeout: Int = 30) {
+        self.settings = settings
+        self.timeout = timeout
         let tls = HTTPTLSSettings(trustedCAFile: settings.authorities)
         http = HTTPClient(HTTPClientConfiguration(tls: tls, usesProxies: true))
     }
@@ -168,7 +169,8 @@ package final class Bucket: Sendable {
                 method, name, query: query, fields: fields + check, bodyDigest: digest, keys: keys)
             // A slow line may have 50 kB a second.
             request.deadline = .now + .seconds(60 + body.count / 50_000)
-            (request.maxBodyBytes, request.longestSilence) = (16 << 20, 2 * patience)
+            request.maxBodyBytes = 16 << 20
+            request.longestSilence = 2 * timeout
             var response = try await exchange(request, body, what)
             // A store can send the status before it does the work, and an error after it.
             if method == .post, response.isGood, !response.elements("Error").isEmpty { response.status = 500 }

@@ -9,7 +9,7 @@ package struct BucketSettings: Sendable {
     /// Whether the name of the bucket is in the path, and not in the host name.
     package var usesPathStyle: Bool
     /// Has the keys, and renews them. Copies of these settings share it.
-    package var keyCache: KeyCache
+    package var credentialCache: CredentialCache
     /// A file with the CA certificates to trust; nil for those of the system.
     package var authorities: String?
     /// Further headers for new objects, such as `x-amz-server-side-encryption`; names in lower case.
@@ -21,7 +21,8 @@ package struct BucketSettings: Sendable {
         usesPathStyle: Bool? = nil
     ) throws(StoreError) {
         try self.init(
-            name: name, endpoint: endpoint, region: region, keyCache: KeyCache(keys), authorities: authorities,
+            name: name, endpoint: endpoint, region: region, credentialCache: CredentialCache(keys),
+            authorities: authorities,
             usesPathStyle: usesPathStyle)
     }
 
@@ -29,12 +30,13 @@ package struct BucketSettings: Sendable {
     ///   - endpoint: the address of the store, for example `https://minio.example:9000`; nil for Amazon.
     ///   - usesPathStyle: nil for every store but Amazon's. A name that cannot be in the host name is always in the path.
     package init(
-        name: String, endpoint: String? = nil, region: String, keyCache: KeyCache, authorities: String? = nil,
+        name: String, endpoint: String? = nil, region: String, credentialCache: CredentialCache,
+        authorities: String? = nil,
         usesPathStyle: Bool? = nil
     ) throws(StoreError) {
         self.name = name
         self.region = region
-        self.keyCache = keyCache
+        self.credentialCache = credentialCache
         self.authorities = authorities
         guard let origin = endpoint.map(HTTPOrigin.init(url:)) ?? .amazon("s3", in: region) else {
             throw StoreError(
@@ -52,12 +54,12 @@ package struct BucketSettings: Sendable {
 
     /// The newest keys, for messages. Requests are signed with ``currentKeys()``.
     package var keys: AccessKeys {
-        get { keyCache.latest }
-        set { keyCache = KeyCache(newValue) }
+        get { credentialCache.latest }
+        set { credentialCache = CredentialCache(newValue) }
     }
 
     /// The keys for a request that is sent now. Those that expire soon are renewed first.
-    package func currentKeys() async throws(StoreError) -> AccessKeys { try await keyCache.current() }
+    package func currentKeys() async throws(StoreError) -> AccessKeys { try await credentialCache.current() }
 
     /// The address of the store, for messages.
     var endpoint: String { "\(origin.usesTLS ? "https" : "http")://\(origin.name)" }

@@ -24,7 +24,8 @@ package struct ContainerRole: Sendable, Equatable {
                 .configuration, "\(name) is not an allowed address for container credentials",
                 advice: "use https, or http with a loopback address or one of \(Self.agents.joined(separator: ", "))")
         }
-        (origin, path) = (request.origin, request.path)
+        origin = request.origin
+        path = request.path
         token = environment.value("AWS_CONTAINER_AUTHORIZATION_TOKEN")
         tokenFile = environment.value("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")
     }
@@ -34,7 +35,7 @@ package struct ContainerRole: Sendable, Equatable {
         if let tokenFile { token = try Login.token(in: tokenFile, of: "this container") }
         var request = HTTPRequest(.get, origin, path, fields: [HTTPField("accept", "application/json")])
         if let token { request.fields.append(HTTPField("authorization", token)) }
-        let service = KeyService(
+        let service = CredentialService(
             failure: "the container credentials cannot be read",
             advice: "check the role of the task, or the pod identity of the service account")
         return try service.keys(in: .decoded(await service.send(request)))

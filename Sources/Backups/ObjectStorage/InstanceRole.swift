@@ -9,7 +9,7 @@ package struct InstanceRole: Sendable, Equatable {
     /// Whether version 1 of the service, which has no token, must not be used.
     var needsToken: Bool
 
-    private static let service = KeyService(
+    private static let service = CredentialService(
         failure: "the EC2 instance profile cannot be read",
         advice: "attach an instance profile to the machine, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
         tries: 1)

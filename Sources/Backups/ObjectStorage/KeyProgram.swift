@@ -12,9 +12,9 @@ package struct KeyProgram: Sendable, Equatable {
     /// Nil if the command is empty, or ends inside of quotes or with a backslash.
     init?(_ command: String, profile: String, environment: [String: String]) {
         guard let words = Self.words(of: command), !words.isEmpty else { return nil }
-        (self.words, self.profile, self.environment) = (
-            words, profile, environment.filter { !$0.key.hasPrefix("ETCDCTL_") }
-        )
+        self.words = words
+        self.profile = profile
+        self.environment = environment.filter { !$0.key.hasPrefix("ETCDCTL_") }
     }
 
     func keys() async throws(StoreError) -> IssuedKeys {
@@ -59,7 +59,9 @@ package struct KeyProgram: Sendable, Equatable {
         while let character = rest.popFirst() {
             switch (character, quote) {
             case (_, character): quote = nil
-            case ("\"", nil), ("'", nil): (word, quote) = (word ?? "", character)
+            case ("\"", nil), ("'", nil):
+                word = word ?? ""
+                quote = character
             case ("\\", nil), ("\\", "\""):
                 guard let next = rest.popFirst() else { return nil }
                 let escapes = quote == nil || next == "\"" || next == "\\"

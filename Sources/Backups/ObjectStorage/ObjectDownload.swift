@@ -52,7 +52,8 @@ package final class ObjectDownload {
                 failures += 1
                 guard failure.isTemporary, failures < 5 else { throw failure }
                 let (stream, _, start) = try await Self.open(bucket, name, from: place, tag: tag)
-                (self.stream, pending) = (stream, start)
+                self.stream = stream
+                pending = start
             }
         }
         // Only a response that was read to its end leaves its connection for the next request.
@@ -77,7 +78,7 @@ package final class ObjectDownload {
         if let tag { fields = [("range", "bytes=\(place)-"), ("if-match", tag)] }
         var request = bucket.request(
             .get, name, fields: fields, bodyDigest: SHA256Hasher.hash([]).hexadecimal, keys: keys)
-        request.longestSilence = bucket.patience
+        request.longestSilence = bucket.timeout
         let (stream, start): (HTTPStream, [UInt8]?)
         do throws(HTTPError) {
             stream = try bucket.http.open(request)

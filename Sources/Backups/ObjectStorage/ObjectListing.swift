@@ -20,7 +20,10 @@ package struct ObjectListing {
     private var (pages, bytes) = (0, 0)
 
     /// - Parameter name: what is listed, for messages.
-    package init(of name: String, _ limits: Limits = Limits()) { (self.name, self.limits) = (name, limits) }
+    package init(of name: String, _ limits: Limits = Limits()) {
+        self.name = name
+        self.limits = limits
+    }
 
     /// Adds the XML of a page, and returns the token for the next one; nil if it was the last.
     ///

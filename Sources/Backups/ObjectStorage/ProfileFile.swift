@@ -13,7 +13,8 @@ struct ProfileFile {
             guard let first = words.first, first != "#", first != ";" else { continue }
             if first == "[" {
                 let name = words.dropFirst().prefix { $0 != "]" }.filter { $0 != "\"" && $0 != "'" }
-                (section, above) = (name.split(whereSeparator: \.isWhitespace).joined(separator: " "), nil)
+                section = name.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+                above = nil
                 if let section, sections[section] == nil { sections[section] = [:] }
                 continue
             }

@@ -50,8 +50,12 @@ struct StoreResponse {
             let year = Int32(words[3]), let hour = Int32(words[4]), let minute = Int32(words[5]), year > 1900
         else { return nil }
         var parts = tm()
-        (parts.tm_year, parts.tm_mon, parts.tm_mday) = (year - 1900, Int32(month), day)
-        (parts.tm_hour, parts.tm_min, parts.tm_sec) = (hour, minute, Int32(words[6]) ?? 0)
+        parts.tm_year = year - 1900
+        parts.tm_mon = Int32(month)
+        parts.tm_mday = day
+        parts.tm_hour = hour
+        parts.tm_min = minute
+        parts.tm_sec = Int32(words[6]) ?? 0
         return timegm(&parts)
     }
 }

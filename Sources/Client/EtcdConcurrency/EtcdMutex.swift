@@ -81,7 +81,10 @@ public struct EtcdLock: Sendable {
     public let header: ResponseHeader
 
     fileprivate init(_ line: WaitingLine, _ front: WaitingLine.Front) {
-        (self.line, ticket, revision, header) = (line, front.ticket, front.place.revision, front.place.header)
+        self.line = line
+        ticket = front.ticket
+        revision = front.place.revision
+        header = front.place.header
     }
 
     /// The lock's key.

@@ -45,7 +45,12 @@ final class Leftovers: Sendable {
 
     /// Notes the revision of the key that the task has got, if any, and whether one of its requests got no response.
     func endJoining(_ claim: Claim, revision: Int64?, hasLostRequest: Bool) {
-        if hasLostRequest { order(claim) { ($0.hasLostRequest, $0.isJoining) = (true, true) } }
+        if hasLostRequest {
+            order(claim) {
+                $0.hasLostRequest = true
+                $0.isJoining = true
+            }
+        }
         if let revision { use(revision, in: claim) }
         lines.withLock { $0[claim]?.isJoining = false }
     }

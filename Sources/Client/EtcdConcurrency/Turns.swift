@@ -22,7 +22,10 @@ final class Turns: Sendable {
         private let turns: Turns
 
         fileprivate init(_ turn: Turn, _ line: [UInt8], _ turns: Turns) {
-            (number, isNested, self.line, self.turns) = (turn.number, turn.bodies > 0, line, turns)
+            number = turn.number
+            isNested = turn.bodies > 0
+            self.line = line
+            self.turns = turns
         }
 
         deinit { turns.change(number, in: line) { $0.tickets -= 1 } }
@@ -119,7 +122,8 @@ final class Turns: Sendable {
             if !line.turns.isEmpty {
                 let over = AsyncStream<Never>.makeStream()
                 let holder = AsyncStream<Holder>.makeStream(bufferingPolicy: .bufferingNewest(1))
-                (turn.over, turn.holder) = (over.continuation, holder.continuation)
+                turn.over = over.continuation
+                turn.holder = holder.continuation
                 answer = .wait(over: over.stream, holder: holder.stream)
             }
             line.turns.append(turn)

@@ -45,7 +45,8 @@ final class PeerNetwork: Sendable {
     /// - Parameter pair: two members that cannot reach each other.
     func isolate(_ names: Set<String>, separating pair: Set<String> = []) {
         state.withLock { state in
-            (state.isolated, state.separated) = (names, pair)
+            state.isolated = names
+            state.separated = pair
             for (port, door) in state.doors {
                 for name in Set(state.members.map(\.name)) {
                     door.setBlocked(state.isBlocked(from: name, to: port), from: name)

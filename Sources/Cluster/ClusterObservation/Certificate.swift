@@ -98,6 +98,7 @@ package struct Certificate: Sendable, Equatable {
         guard let fields = PlaybookLanguage.Base64.decode(base64).flatMap(X509Fields.init) else { return nil }
         self.fields = fields
         expires = Timestamp(milliseconds: fields.expires * 1000)
-        (name, issuerName) = (Self.commonName(in: fields.subject), Self.commonName(in: fields.issuer))
+        name = Self.commonName(in: fields.subject)
+        issuerName = Self.commonName(in: fields.issuer)
     }
 }

@@ -64,7 +64,7 @@ extension ClusterObserver {
     }
 
     private func hasWrongDates(at endpoint: EtcdEndpoint) async -> Bool {
-        let greeting = await client.unverifiedGreeting(of: endpoint, within: patience)
+        let greeting = await client.unverifiedGreeting(of: endpoint, within: timeout)
         return Certificate(pem: greeting?.certificate ?? "")?.dateProblem() != nil
     }
 

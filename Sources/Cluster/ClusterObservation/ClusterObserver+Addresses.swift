@@ -12,7 +12,7 @@ extension ClusterObserver {
     func inPassing(after answers: [Answer]) -> ClusterObserver {
         guard need < .members, let served = answers.first(where: { $0.answersReads == true }) else { return self }
         var observer = self
-        observer.patience = min(patience, .milliseconds(300) + served.latency * 4)
+        observer.timeout = min(timeout, .milliseconds(300) + served.latency * 4)
         return observer
     }
 
@@ -95,16 +95,15 @@ extension ClusterObserver {
         for url in urls where failed == nil || client.forwards == nil {
             let answer = await answer(of: url)
             if let other = answer.header?.clusterID, !answers.contains(where: { $0.header?.clusterID == other }) {
-                (failed, problem) = (
-                    answer,
-                    "another member responds at \(url), which serves another cluster, \(String(other, radix: 16))"
-                )
+                failed = answer
+                problem = "another member responds at \(url), which serves another cluster, \(String(other, radix: 16))"
                 continue
             }
             if answer.header?.memberID == member.id {
                 return found(member, await completed(answer, tryingReads: tryingReads, metrics: metrics))
             }
-            (failed, problem) = (answer, answer.error?.message ?? "another member responds at \(url)")
+            failed = answer
+            problem = answer.error?.message ?? "another member responds at \(url)"
         }
         if member.isLearner, let failed, failed.error?.code == .permissionDenied,
             let learner = await withheldLearner(member, at: failed.endpoint)
@@ -122,7 +121,7 @@ extension ClusterObserver {
     /// A learner that does not show its status to this user. It serves no other call either, so only its metrics can
     /// tell more than that it runs. Nil if they show that another member has this address.
     private func withheldLearner(_ member: Member, at endpoint: EtcdEndpoint) async -> Found? {
-        let options = CallOptions.page(within: min(patience, .seconds(1)))
+        let options = CallOptions.page(within: min(timeout, .seconds(1)))
         let metrics = try? await client.serverMetrics(of: endpoint, options: options)
         guard metrics?.memberID ?? member.id == member.id else { return nil }
         var view = MemberView(member, problem: "it sees no leader")
@@ -138,7 +137,7 @@ extension ClusterObserver {
         guard member.isAtForeignAddress, let endpoint = member.endpoint else { return false }
         for _ in 0..<Self.drawsOfBalancer {
             if let header = await answer(of: endpoint).header, !member.isSender(of: header) { return true }
-            let page = try? await client.serverMetrics(of: endpoint, options: .page(within: patience, closing: true))
+            let page = try? await client.serverMetrics(of: endpoint, options: .page(within: timeout, closing: true))
             if let id = page?.memberID, id != member.id { return true }
         }
         return false

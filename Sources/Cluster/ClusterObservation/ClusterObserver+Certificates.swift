@@ -7,7 +7,8 @@ extension ClusterObserver {
     package func addCertificates(to view: inout ClusterView) async {
         let chains = await concurrently(view.members) { await chain(of: $0) }
         let own = Self.certificates(in: client.certificateFile)
-        (view.clientCertificate, view.clientCertificateExpires) = (own.first, own.first?.expires)
+        view.clientCertificate = own.first
+        view.clientCertificateExpires = own.first?.expires
         if chains.contains(where: { $0.found != nil }) {
             view.authorities = Self.certificates(in: client.authoritiesFile)
         }
@@ -20,7 +21,7 @@ extension ClusterObserver {
             guard chain.found?.first?.suitsClients == false, let endpoint = view.members[index].endpoint else {
                 continue
             }
-            let accepted = await client.clientAuthorities(of: endpoint, within: patience)
+            let accepted = await client.clientAuthorities(of: endpoint, within: timeout)
             view.members[index].rejectsOwnGateway = accepted?.isEmpty == false
         }
     }
@@ -29,7 +30,7 @@ extension ClusterObserver {
     private func chain(of member: MemberView) async -> Readout<[Certificate]> {
         guard member.isStarted, (member.endpoint ?? client.endpoints.first)?.usesTLS == true else { return .absent }
         guard let endpoint = member.endpoint ?? member.failedHandshake else { return .unreadable(member.healthProblem) }
-        let chain = Certificate.all(pem: await client.certificate(of: endpoint, within: patience) ?? "")
+        let chain = Certificate.all(pem: await client.certificate(of: endpoint, within: timeout) ?? "")
         return chain.isEmpty
             ? .unreadable("no certificate was received in a TLS handshake with \(endpoint)") : .value(chain)
     }

@@ -15,7 +15,9 @@ extension ClusterObserver {
     /// The first keys below a prefix; nil if there are none, or if they cannot be read soon.
     private func first(_ count: Int64, below prefix: String, keysOnly: Bool = false) async -> GetResponse? {
         var request = GetRequest(.prefix(prefix))
-        (request.limit, request.keysOnly, request.serializable) = (count, keysOnly, true)
+        request.limit = count
+        request.keysOnly = keysOnly
+        request.serializable = true
         var options = CallOptions.timeout(.seconds(2))
         options.maxRetries = 0
         let response = try? await client.get(request, options: options)

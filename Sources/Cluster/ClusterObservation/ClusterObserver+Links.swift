@@ -109,7 +109,8 @@ extension ClusterObserver {
                 guard let traffic = traffic[member.id] else { continue }
                 let hasLinks = traffic.hasLinks(to: working.count - 1)
                 if hasLinks == false {
-                    (isLinked[member.id], isShort) = (false, true)
+                    isLinked[member.id] = false
+                    isShort = true
                 } else if traffic.hasPause(since: start) {
                     interrupted.append(member)
                 } else if hasLinks == true {
@@ -156,7 +157,7 @@ extension ClusterObserver {
         // After a pause, several heartbeats are late.
         if hasPairs { await waitForLateHeartbeats(of: leader, at: working) }
         // If its read times out, the reading is not prompt.
-        let hasty = ClusterObserver(client, patience: PeerTraffic.interval * 2)
+        let hasty = ClusterObserver(client, timeout: PeerTraffic.interval * 2)
         var traffic = working.map { (member: $0, traffic: PeerTraffic()) }
         var next = ContinuousClock.now
         var end = next + PeerTraffic.period * (PeerTraffic.periods(for: working.count - 1) + 2)

@@ -26,12 +26,12 @@ extension ClusterObserver {
         }
         let known = metricsEndpoints.filter { $0.host == endpoint.host }
         for other in known.isEmpty ? metricsEndpoints : known {
-            if let page = await page(at: other, patience) { return .value(page) }
+            if let page = await page(at: other, timeout) { return .value(page) }
         }
         let start = ContinuousClock.now
         let own = await metrics(of: id, atClientURL: endpoint)
         // A member that was silent would be so at its other port, too.
-        guard own.found == nil, start.duration(to: .now) < patience else { return own }
+        guard own.found == nil, start.duration(to: .now) < timeout else { return own }
         for url in [given, endpoint].compactMap(\.self) where url.port == 2379 {
             let other = EtcdEndpoint(usesTLS: false, host: url.host, port: 2381)
             if let page = await page(at: other, .seconds(1)) { return .value(page) }
@@ -44,7 +44,7 @@ extension ClusterObserver {
         for draw in 0..<2 * Self.drawsOfBalancer {
             do throws(EtcdError) {
                 let page = try await client.serverMetrics(
-                    of: endpoint, options: .page(within: patience, closing: draw > 0))
+                    of: endpoint, options: .page(within: timeout, closing: draw > 0))
                 if page.memberID ?? id == id { return .value(page) }
             } catch { return .unreadable(error.message) }
         }
@@ -141,14 +141,15 @@ package struct KeptHistory: Sendable, Equatable {
         else { return nil }
         // The metric is -1 before the first compaction.
         self.init(keys: keys, revisions: max(0, newest - max(compacted, 0)))
-        (isCompacted, self.compacted) = (compacted > 0, compacted > 0 ? compacted : nil)
+        isCompacted = compacted > 0
+        self.compacted = compacted > 0 ? compacted : nil
     }
 }
 
 extension ClusterObserver {
     /// The history as one of the members reports it; nil if none does.
     package func history(in view: ClusterView) async -> KeptHistory? {
-        let hasty = ClusterObserver(client, patience: min(patience, .seconds(2)))
+        let hasty = ClusterObserver(client, timeout: min(timeout, .seconds(2)))
         for member in view.voters {
             if let metrics = await hasty.metrics(of: member) { return KeptHistory(metrics) }
         }
@@ -161,7 +162,8 @@ extension CallOptions {
     /// the time is up.
     package static func page(within limit: Duration, closing: Bool = false) -> CallOptions {
         var options = CallOptions.timeout(limit)
-        (options.maxRetries, options.closesConnection) = (1, closing)
+        options.maxRetries = 1
+        options.closesConnection = closing
         return options
     }
 }

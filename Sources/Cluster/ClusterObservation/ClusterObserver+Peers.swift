@@ -42,7 +42,7 @@ extension ClusterObserver {
             do { try await Task.sleep(until: next, clock: .continuous) } catch { break }
             let time = ContinuousClock.now
             next = max(next + PeerTraffic.interval, time + PeerTraffic.interval / 2)
-            // A witness that fails is not asked again, because it may take all of the patience each time.
+            // A witness that fails is not asked again, because it may take all of the timeout each time.
             traffic = zip(traffic, await metrics(of: traffic.map(\.witness))).compactMap { old, page in
                 page.map { (old.witness, PeerTraffic(old.traffic.readings + [.init($0, at: time)])) }
             }

@@ -6,13 +6,13 @@ extension ClusterObserver {
     ///
     /// - Parameter took: how long the observation took. It had such a request, so a quick one needs no further call.
     package func slownessWarning(about view: ClusterView, observedIn took: Duration) async -> String? {
-        let (limit, patience) = (Duration.milliseconds(500), Duration.seconds(3))
+        let (limit, timeout) = (Duration.milliseconds(500), Duration.seconds(3))
         guard took > limit, view.hasQuorum, let member = view.leader ?? view.servingVoters.first,
             let endpoint = member.endpoint
         else { return nil }
-        var options = CallOptions.timeout(patience)
+        var options = CallOptions.timeout(timeout)
         options.maxRetries = 0
-        var fastest = patience
+        var fastest = timeout
         for _ in 0..<2 {
             let start = ContinuousClock.now
             _ = try? await client.pinned(to: endpoint).alarms(options: options)

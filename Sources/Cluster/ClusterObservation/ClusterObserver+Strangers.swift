@@ -20,7 +20,7 @@ extension ClusterObserver {
 
     private func responds(atPeerURL url: String) async -> Bool {
         guard let endpoint = try? EtcdEndpoint(url) else { return false }
-        var options = CallOptions.timeout(min(patience, .seconds(1)))
+        var options = CallOptions.timeout(min(timeout, .seconds(1)))
         options.maxRetries = 0
         do throws(EtcdError) {
             _ = try await client.peerURLs(knownAt: endpoint, options: options)
@@ -36,7 +36,7 @@ extension ClusterObserver {
         let others = Set(members.lazy.filter { $0.id != member.id }.flatMap(\.peerURLs))
         for url in member.peerURLs {
             guard let endpoint = Self.endpoint(advertised: url, like: client.endpoints.first) else { continue }
-            let limit = min(patience, .seconds(1))
+            let limit = min(timeout, .seconds(1))
             do throws(EtcdError) {
                 let known = try await client.peerURLs(knownAt: endpoint, options: .timeout(limit))
                 guard known.isDisjoint(with: others) else { return nil }

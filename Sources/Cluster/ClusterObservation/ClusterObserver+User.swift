@@ -9,7 +9,7 @@ extension ClusterObserver {
         else { return nil }
         do {
             // Every user may read its own roles.
-            _ = try await client.userGet(name, options: .timeout(patience))
+            _ = try await client.userGet(name, options: .timeout(timeout))
             return nil
         } catch {
             guard error.code == .userNotFound else { return nil }

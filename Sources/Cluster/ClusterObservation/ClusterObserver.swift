@@ -20,7 +20,7 @@ package enum ClusterNeed: Sendable, Comparable {
 package struct ClusterObserver: Sendable {
     package let client: EtcdClient
     /// How long one member may take to respond.
-    package var patience: Duration
+    package var timeout: Duration
     let need: ClusterNeed
     /// Where members serve their metrics, if not at their client URLs.
     package var metricsEndpoints: [EtcdEndpoint] = []
@@ -30,8 +30,10 @@ package struct ClusterObserver: Sendable {
     /// Nil unless an observation for a job on keys is under way.
     var early: EarlyCalls?
 
-    package init(_ client: EtcdClient, patience: Duration = .seconds(5), need: ClusterNeed = .members) {
-        (self.client, self.patience, self.need) = (client, patience, need)
+    package init(_ client: EtcdClient, timeout: Duration = .seconds(5), need: ClusterNeed = .members) {
+        self.client = client
+        self.timeout = timeout
+        self.need = need
     }
 
     /// - Parameters:
@@ -211,7 +213,7 @@ package struct ClusterObserver: Sendable {
     func answer(of endpoint: EtcdEndpoint) async -> Answer {
         let start = ContinuousClock.now
         do {
-            let status = try await client.status(of: endpoint, options: .timeout(patience))
+            let status = try await client.status(of: endpoint, options: .timeout(timeout))
             return Answer(endpoint: endpoint, status: status, latency: start.duration(to: .now))
         } catch {
             var answer = Answer(endpoint: endpoint, latency: start.duration(to: .now), error: error)
@@ -227,9 +229,9 @@ package struct ClusterObserver: Sendable {
     // Most releases show the member list to every user, but only voters serve it. All releases let users read their own
     // roles.
     private func withheld(at endpoint: EtcdEndpoint) async -> (header: ResponseHeader, status: WithheldStatus)? {
-        let options = CallOptions.page(within: min(patience, .seconds(1)))
+        let options = CallOptions.page(within: min(timeout, .seconds(1)))
         return await alongside({ try? await client.serverVersions(of: endpoint, options: options).server }) { version in
-            let (member, options) = (client.pinned(to: endpoint), CallOptions.timeout(patience))
+            let (member, options) = (client.pinned(to: endpoint), CallOptions.timeout(timeout))
             do throws(EtcdError) {
                 let list = try await member.memberList(linearizable: false, options: options)
                 return (list.header, WithheldStatus(version: await version.value()))
@@ -312,7 +314,7 @@ package struct ClusterObserver: Sendable {
     func memberList(linearizable: Bool, asking endpoint: EtcdEndpoint?) async -> Result<[Member], EtcdError> {
         let asked = endpoint.map { client.pinned(to: $0) } ?? client
         do {
-            return .success(try await asked.memberList(linearizable: linearizable, options: .timeout(patience)).members)
+            return .success(try await asked.memberList(linearizable: linearizable, options: .timeout(timeout)).members)
         } catch { return .failure(error) }
     }
 
@@ -329,14 +331,14 @@ package struct ClusterObserver: Sendable {
         var request = GetRequest(key: "health")
         request.countOnly = true
         do {
-            _ = try await client.pinned(to: endpoint).get(request, options: .timeout(patience))
+            _ = try await client.pinned(to: endpoint).get(request, options: .timeout(timeout))
             return nil
         } catch { return error }
     }
 
     // The health page decides nothing, because a blocked member still serves it. Its text helps to find the cause.
     private func ownReason(of endpoint: EtcdEndpoint) async -> String? {
-        let limit = min(patience, .seconds(1))
+        let limit = min(timeout, .seconds(1))
         guard let health = try? await client.serverHealth(of: endpoint, options: .page(within: limit)) else {
             return nil
         }
@@ -346,7 +348,7 @@ package struct ClusterObserver: Sendable {
     /// Nil if the members do not show it.
     func alarms(asking endpoint: EtcdEndpoint? = nil) async -> [AlarmView]? {
         let asked = endpoint.map { client.pinned(to: $0) } ?? client
-        return (try? await asked.alarms(options: .timeout(patience)))?.alarms.map { AlarmView($0) }
+        return (try? await asked.alarms(options: .timeout(timeout)))?.alarms.map { AlarmView($0) }
     }
 
     /// - Parameter answering: an endpoint whose status shows that it can serve the list.

@@ -13,7 +13,7 @@ package struct ClusterProbe: Sendable {
     /// - Parameter metrics: where members serve their metrics, if not at their client URLs.
     package init(_ client: EtcdClient, metrics: [EtcdEndpoint]) {
         // A member that hangs must not double the time.
-        observer = ClusterObserver(client, patience: .seconds(3))
+        observer = ClusterObserver(client, timeout: .seconds(3))
         observer.metricsEndpoints = metrics
     }
 
@@ -33,7 +33,9 @@ package struct ClusterProbe: Sendable {
         let ((ownPauses, writes), results) = await both(
             { [view] in await both({ await Self.ownPauses(start, end) }, { await addEntries(view, start, end) }) },
             { [view] in await concurrently(view.members) { await observe($0, start, end) } })
-        (period.members, period.ownPauses, period.writes) = (results.map(\.member), ownPauses, writes)
+        period.members = results.map(\.member)
+        period.ownPauses = ownPauses
+        period.writes = writes
         period.growingHistory = results.lazy.compactMap { GrowingHistory($0.member.view, $0.pages) }.first
         guard !Task.isCancelled else { throw .stopped }
         try await addLinks(to: &period, results.map(\.pages), results.map(\.traffic))
@@ -72,7 +74,7 @@ package struct ClusterProbe: Sendable {
         let ((arguments, (pings, reads)), (first, last)) = await both(
             {
                 await both(
-                    { await client.serverArguments(of: endpoint, options: .timeout(observer.patience)) },
+                    { await client.serverArguments(of: endpoint, options: .timeout(observer.timeout)) },
                     { await probes(of: view, at: endpoint, start, end) })
             },
             {
@@ -80,9 +82,12 @@ package struct ClusterProbe: Sendable {
                 try? await Task.sleep(until: end, clock: .continuous)
                 return (first, await observer.metrics(of: view))
             })
-        (member.first, member.last) = (first.map(MemberCounters.init), last.map(MemberCounters.init))
+        member.first = first.map(MemberCounters.init)
+        member.last = last.map(MemberCounters.init)
         member.view.isMislisted = !view.isLearner && last?.value("etcd_server_is_learner") == 1
-        (member.pings, member.reads, member.arguments) = (pings, reads, arguments)
+        member.pings = pings
+        member.reads = reads
+        member.arguments = arguments
         let readings = [(first, start), (last, end)].compactMap { page, time in
             page.map { PeerTraffic.Reading($0, at: time) }
         }

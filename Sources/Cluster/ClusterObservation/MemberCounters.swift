@@ -86,7 +86,9 @@ package struct Histogram: Sendable, Equatable {
     static let logSyncs = "etcd_disk_wal_fsync_duration_seconds"
 
     package init(count: Double, seconds: Double, within: [Int: Double]) {
-        (self.count, self.seconds, self.within) = (count, seconds, within)
+        self.count = count
+        self.seconds = seconds
+        self.within = within
     }
 
     init?(_ page: ServerMetrics, _ name: String) {

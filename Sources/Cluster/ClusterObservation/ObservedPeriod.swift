@@ -10,7 +10,9 @@ package struct ObservedPeriod: Sendable {
         package var isAnswered: Bool
 
         package init(start: Double, seconds: Double, isAnswered: Bool = true) {
-            (self.start, self.seconds, self.isAnswered) = (start, seconds, isAnswered)
+            self.start = start
+            self.seconds = seconds
+            self.isAnswered = isAnswered
         }
     }
 
@@ -49,5 +51,8 @@ package struct ObservedPeriod: Sendable {
     /// A database that is filling up with old revisions; nil if there is none.
     package var growingHistory: GrowingHistory?
 
-    package init(_ view: ClusterView) { (self.view, members) = (view, view.members.map(Member.init)) }
+    package init(_ view: ClusterView) {
+        self.view = view
+        members = view.members.map(Member.init)
+    }
 }

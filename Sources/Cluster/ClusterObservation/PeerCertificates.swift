@@ -103,7 +103,7 @@ extension ClusterObserver {
 
     /// Nil if no certificate was received.
     func peerPort(of member: MemberView, at url: EtcdEndpoint, within limit: Duration) async -> PeerCertificates.Port? {
-        guard let greeting = await client.unverifiedGreeting(of: url, within: min(patience, limit)) else { return nil }
+        guard let greeting = await client.unverifiedGreeting(of: url, within: min(timeout, limit)) else { return nil }
         let chain = Certificate.all(pem: greeting.certificate ?? "")
         return chain.first.map {
             PeerCertificates.Port(

@@ -24,7 +24,8 @@ package struct PeerTraffic: Sendable {
                 }
                 return Dictionary(pairs, uniquingKeysWith: +)
             }
-            (self.time, arrival) = (time, time + delay)
+            self.time = time
+            arrival = time + delay
             isLeader = metrics.value("etcd_server_is_leader") == 1
             isConnected = values("etcd_network_active_peers", by: "Remote").mapValues { $0 > 0 }
             received = values("etcd_network_peer_received_bytes_total", by: "From")
@@ -169,7 +170,11 @@ package struct DiskSpeed: Sendable, Equatable {
     package var slow: Int
     package var mean: Duration
 
-    package init(syncs: Int, slow: Int, mean: Duration) { (self.syncs, self.slow, self.mean) = (syncs, slow, mean) }
+    package init(syncs: Int, slow: Int, mean: Duration) {
+        self.syncs = syncs
+        self.slow = slow
+        self.mean = mean
+    }
 
     /// Whether most syncs are slow; nil if there are too few to tell. A fast disk has single slow ones, too.
     package var isSlow: Bool? { 4 * slow < 3 * syncs ? false : syncs >= 3 ? true : nil }

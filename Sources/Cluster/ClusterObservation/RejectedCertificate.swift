@@ -123,7 +123,7 @@ extension ClusterObserver {
         }
         let ownFile = error.suspectedSetting == .clientCertificate ? client.certificateFile : nil
         guard error.isAboutServerCertificate || ownFile != nil else { return nil }
-        let greeting = await client.unverifiedGreeting(of: endpoint, within: min(patience, .seconds(2)))
+        let greeting = await client.unverifiedGreeting(of: endpoint, within: min(timeout, .seconds(2)))
         if let ownFile {
             return RejectedCertificate(ofClient: ownFile, accepted: greeting?.clientAuthorities ?? [], error)
         }

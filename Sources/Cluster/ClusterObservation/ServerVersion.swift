@@ -65,7 +65,8 @@ package struct TargetRelease: Sendable, Hashable, CustomStringConvertible {
             part.utf8.allSatisfy { (0x30...0x39).contains($0) } && part.count < 5 ? Int(part) : nil
         }
         guard numbers.count == parts.count, (2...3).contains(numbers.count) else { return nil }
-        (major, minor) = (numbers[0], numbers[1])
+        major = numbers[0]
+        minor = numbers[1]
         patch = numbers.count == 3 ? numbers[2] : nil
     }
 
@@ -98,7 +99,11 @@ extension TargetRelease: TextArgument {
     package static let pattern: String? = "^[0-9]{1,4}(\\.[0-9]{1,4}){1,2}$"
     package static let placeholder = TargetRelease(major: 3, minor: 5, patch: nil)
 
-    private init(major: Int, minor: Int, patch: Int?) { (self.major, self.minor, self.patch) = (major, minor, patch) }
+    private init(major: Int, minor: Int, patch: Int?) {
+        self.major = major
+        self.minor = minor
+        self.patch = patch
+    }
 
     package init?(text: String) { self.init(text) }
     package var text: String { description }

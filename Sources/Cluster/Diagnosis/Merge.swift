@@ -72,7 +72,8 @@ extension DiagnosisRecord {
             $0.cause == .diskOrPause ? [.slowDisk, .diskStalls, .paused] : [$0.cause]
         }
         record.excluded.removeAll(where: found.contains)
-        (record.logs, record.timeline) = (past.logs, past.timeline)
+        record.logs = past.logs
+        record.timeline = past.timeline
         record.unexplained = past.unexplained
         return record
     }

@@ -8,7 +8,8 @@ package struct Kubectl: Sendable {
     let environment: [String: String]
 
     package init(name: StatefulSetName, environment: [String: String]) {
-        (self.name, self.environment) = (name, environment)
+        self.name = name
+        self.environment = environment
     }
 
     package struct Failure: Error, CustomStringConvertible {

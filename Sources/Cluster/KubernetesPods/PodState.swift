@@ -17,10 +17,13 @@ package struct PodState: Sendable, Equatable {
     package private(set) var trouble: String?
 
     init(_ name: String, _ pod: Manifest.Pod?, etcd: String) {
-        (self.name, container, trouble) = (name, etcd, "does not exist")
+        self.name = name
+        container = etcd
+        trouble = "does not exist"
         guard let pod else { return }
         let conditions = pod.status?.conditions ?? []
-        (exists, isReady) = (true, conditions.contains { $0.type == "Ready" && $0.status == "True" })
+        exists = true
+        isReady = conditions.contains { $0.type == "Ready" && $0.status == "True" }
         let phase = pod.status?.phase ?? "Pending"
         let preparing = pod.status?.initContainerStatuses?.last {
             phase == "Pending" && $0.state?["terminated"]?.exitCode != 0
@@ -32,8 +35,11 @@ package struct PodState: Sendable, Equatable {
             return
         }
         let (waiting, end) = (status.state?["waiting"], status.state?["terminated"] ?? status.lastState?["terminated"])
-        (container, restarts, hasEnded) = (status.name, status.restartCount ?? 0, end != nil)
-        (isRunning, ranOutOfMemory) = (status.state?["running"] != nil, end?.reason == "OOMKilled")
+        container = status.name
+        restarts = status.restartCount ?? 0
+        hasEnded = end != nil
+        isRunning = status.state?["running"] != nil
+        ranOutOfMemory = end?.reason == "OOMKilled"
         let who = preparing == nil ? "the container" : "the init container \(container)"
         if isRunning, isReady || end == nil {
             trouble = preparing == nil ? nil : "waits for \(who)"

@@ -32,9 +32,13 @@ package struct StatefulSet: Sendable {
         guard let spec = decoded?.spec,
             let container = spec.template.spec.etcd
         else { throw Kubectl.Failure(description: "kubectl printed no valid StatefulSet for \(kubectl.name)") }
-        (self.kubectl, self.manifest, self.spec, self.container) = (kubectl, manifest, spec, container)
+        self.kubectl = kubectl
+        self.manifest = manifest
+        self.spec = spec
+        self.container = container
         let before = (decoded?.metadata?.annotations?[Self.replicasAnnotation]).flatMap { Int($0) }
-        (replicas, isInRebuild) = (spec.replicas == 0 ? before ?? 0 : spec.replicas, before != nil)
+        replicas = spec.replicas == 0 ? before ?? 0 : spec.replicas
+        isInRebuild = before != nil
     }
 
     package var isScaledDown: Bool { spec.replicas == 0 }

@@ -7,7 +7,10 @@ package struct HostProcess: Sendable, Hashable, CustomStringConvertible {
     package let id: Int32
     package let name: String
 
-    package init(id: Int32, name: String) { (self.id, self.name) = (id, name) }
+    package init(id: Int32, name: String) {
+        self.id = id
+        self.name = name
+    }
 
     private init(_ id: Int32) {
         self.init(id: id, name: readFile("/proc/\(id)/comm", limit: 64)?.filter { !$0.isNewline } ?? "")

@@ -104,7 +104,8 @@ package struct LocalMember: Sendable {
         keysOfCluster = found?.count
         if log.cluster == view.id, view.hasQuorum {
             let answer = found == nil ? nil : try? await history(sharedWith: client)
-            (hasOtherHistory, isUncompared) = (answer == .no, answer != .no && answer != .yes)
+            hasOtherHistory = answer == .no
+            isUncompared = answer != .no && answer != .yes
             if isUncompared {
                 let reason = answer == nil ? "not all keys can be read" : "its revision has been compacted"
                 unchecked.append("whether \(settings.name) has the cluster's data: \(reason)")
@@ -121,13 +122,16 @@ package struct LocalMember: Sendable {
         let own = try await BlockingThread.run { [settings] in try MemberHistory.Copy(path: settings.dataFolder) }
         let newest = try await BlockingThread.run { try own.newestKey() }
         var request = GetRequest(.prefix(""))
-        (request.keysOnly, request.limit, request.revision) = (true, 200, own.revision ?? 0)
+        request.keysOnly = true
+        request.limit = 200
+        request.revision = own.revision ?? 0
         let then = try? await client.get(request)
         if then == nil { request.revision = 0 }
         var found = if let then { then } else { try await client.get(request) }
         if then == nil { request.revision = found.header.revision }
         if let newest {
-            (request.range, request.keysOnly) = (.key(newest), false)
+            request.range = .key(newest)
+            request.keysOnly = false
             found.keyValues += try await client.get(request).keyValues
         }
         var cluster = MemberHistory.Copy(revision: request.revision, count: Int(found.count))

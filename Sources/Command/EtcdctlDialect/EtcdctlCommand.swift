@@ -19,7 +19,7 @@ package struct EtcdctlCommand: Sendable {
 
     package init(_ line: EtcdctlLine) { self.line = line }
 
-    private var spelling: Spelling { line.spelling }
+    private var spelling: EtcdctlCommandSpec { line.spelling }
 
     /// Whether the command changes the cluster, and is not in the form for scripts.
     package var isJournalledChange: Bool { !line.isScript && spelling.reply != nil }

@@ -6,7 +6,7 @@ import PlaybookLanguage
 import PlaybookRecord
 import YAMLSyntax
 
-/// The translations that are too long for the table of ``Spelling``.
+/// The translations that are too long for the table of ``EtcdctlCommandSpec``.
 extension EtcdctlLine {
     /// Passes a new password to the step, so that no file has it. `resume` asks for this variable.
     package static let passwordVariable = "ETCD_PLAYBOOK_NEW_PASSWORD"
@@ -93,7 +93,8 @@ extension EtcdctlLine {
     func getRequest() throws -> GetRequest {
         var request = GetRequest(try range())
         (request.limit, request.revision) = try (number("limit"), number("rev"))
-        (request.keysOnly, request.countOnly) = (has("keys-only"), has("count-only"))
+        request.keysOnly = has("keys-only")
+        request.countOnly = has("count-only")
         (request.minModRevision, request.maxModRevision) = try (number("min-mod-rev"), number("max-mod-rev"))
         request.minCreateRevision = try number("min-create-rev")
         request.maxCreateRevision = try number("max-create-rev")

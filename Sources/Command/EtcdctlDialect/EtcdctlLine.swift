@@ -21,7 +21,7 @@ package struct EtcdctlLine: Sendable {
         case local
     }
 
-    let spelling: Spelling
+    let spelling: EtcdctlCommandSpec
     /// Whether the tool stands in for etcdctl, with the defaults, the output and the failures of that program.
     let isScript: Bool
     let environment: HostEnvironment
@@ -40,7 +40,7 @@ package struct EtcdctlLine: Sendable {
     ) throws(UsageError) {
         self.isScript = isScript
         self.environment = environment
-        spelling = try Spelling.named(by: words, isScript: isScript)
+        spelling = try EtcdctlCommandSpec.named(by: words, isScript: isScript)
         operands = Array(words.dropFirst(spelling.name.split(separator: " ").count))
         for flag in flags { try take(flag, advice) }
         let wanted = spelling.operands.split(separator: " ")

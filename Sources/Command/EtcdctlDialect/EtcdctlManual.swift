@@ -1,20 +1,22 @@
 /// What the help and the completion say about the commands of etcdctl.
 package enum EtcdctlManual {
     /// The first words of the commands that work under the tool's own name.
-    package static var commands: Set<String> { Spelling.commands }
+    package static var commands: Set<String> { EtcdctlCommandSpec.commands }
 
     /// The same in the form for scripts.
-    package static var commandsOfScripts: Set<String> { Spelling.commandsOfScripts }
+    package static var commandsOfScripts: Set<String> { EtcdctlCommandSpec.commandsOfScripts }
 
     /// Whether a flag of one of these commands is followed by a value; nil if none of them has it.
     package static func takesValue(_ flag: String) -> Bool? {
-        Spelling.ofScripts.lazy.flatMap(\.flags).first { $0 == flag || $0.hasPrefix("\(flag) ") }.map { $0 != flag }
+        EtcdctlCommandSpec.ofScripts.lazy.flatMap(\.flags).first { $0 == flag || $0.hasPrefix("\(flag) ") }.map {
+            $0 != flag
+        }
     }
 
     /// The subcommands of a command, or the flags of the subcommand that is among the words.
     package static func completions(after words: [String]) -> [String] {
         let words = words.drop { !commands.contains($0) }
-        let family = Spelling.all.filter { $0.command == words.first }
+        let family = EtcdctlCommandSpec.all.filter { $0.command == words.first }
         let names = family.map { String($0.name.split(separator: " ").last ?? "") }
         guard let index = names.firstIndex(where: words.dropLast().contains) else { return names }
         return family[index].flags.map { "--" + $0.prefix { $0 != " " } }
@@ -22,7 +24,7 @@ package enum EtcdctlManual {
 
     /// The forms of a command, and the meaning of their operands and flags.
     package static func text(of command: String) -> String {
-        let family = Spelling.all.filter { $0.command == command }
+        let family = EtcdctlCommandSpec.all.filter { $0.command == command }
         let forms = family.flatMap { wrapped($0.parts, first: "  etcd-playbook", indent: 6) }
         var terms: [String] = []
         for spelling in family {

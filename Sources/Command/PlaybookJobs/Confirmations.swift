@@ -10,7 +10,10 @@ package struct Confirmations: Sendable {
     /// `--confirm NAME`.
     package var name: String?
 
-    package init(yes: Bool, name: String?) { (self.yes, self.name) = (yes, name) }
+    package init(yes: Bool, name: String?) {
+        self.yes = yes
+        self.name = name
+    }
 
     /// Why the plan must not run; nil if it may.
     ///

@@ -88,7 +88,8 @@ package struct DiagnoseJob: Sendable {
                     failure.map { "the member list: \($0.message)" }
                         ?? "the speed of the other members; diagnose again after the repair"
                 ]
-            (record.logs, record.timeline) = (past?.logs, past?.timeline)
+            record.logs = past?.logs
+            record.timeline = past?.timeline
             record.unexplained = past?.unexplained
             return record
         }

@@ -19,7 +19,9 @@ package struct FolderPlan: Sendable {
 
     /// - Parameter request: its path is the folder.
     package init(_ request: PlaybookRequest, _ options: PlaybookJob.Outputs, _ output: CommandOutput) {
-        (self.request, self.options, self.output) = (request, options, output)
+        self.request = request
+        self.options = options
+        self.output = output
     }
 
     /// Makes and shows the plans. A playbook that fails does not stop the others.
@@ -57,7 +59,10 @@ package struct FolderPlan: Sendable {
         if output.format == .text, output.shows(resultWith: code) { try? output.show(text: { "\n" }) }
         let unwritten = SessionFailure(.outputUnwritable, "an output file for its plan cannot be written")
         var record = result.record.withLock { $0 } ?? PlaybookJob.record(of: unwritten, .plan, request)
-        if record.exitCode != code { (record.verdict, record.error) = (unwritten.verdict, unwritten.failure) }
+        if record.exitCode != code {
+            record.verdict = unwritten.verdict
+            record.error = unwritten.failure
+        }
         record.exitCode = code
         return record
     }

@@ -65,7 +65,8 @@ package struct JobState: Sendable {
             let journal = try? await JournalFile.create(record.run.id, in: folder, output.redactor)
         else { return }
         var origin = RunOrigin()
-        (origin.person, origin.connection.context) = (.current, context)
+        origin.person = .current
+        origin.connection.context = context
         var header = JournalHeader(playbook: record.playbook, run: record.run, origin: origin)
         header.cluster = record.cluster
         header.quorum = record.quorum

@@ -10,7 +10,10 @@ package struct PlanFile: Sendable {
     var path: String
     var validFor: PlaybookDuration
 
-    package init(path: String, validFor: PlaybookDuration) { (self.path, self.validFor) = (path, validFor) }
+    package init(path: String, validFor: PlaybookDuration) {
+        self.path = path
+        self.validFor = validFor
+    }
 
     /// Rejects a path that the plan must not replace.
     func check(_ request: PlaybookRequest) throws(SessionFailure) {

@@ -327,15 +327,20 @@ extension PlaybookJob {
         else { return }
         var flags = ConnectionFlags()
         if session.setting.cluster.context != nil || request.connection.clusterFile != nil {
-            (flags.context, flags.clusterFile) = (session.setting.cluster.context, request.connection.clusterFile)
+            flags.context = session.setting.cluster.context
+            flags.clusterFile = request.connection.clusterFile
         } else {
             // The configuration also has what the playbook and the variables have added.
             flags = ConnectionFlags(request.connection.flags)
-            (flags.discoverySRV, flags.discoverySRVName) = (nil, nil)
+            flags.discoverySRV = nil
+            flags.discoverySRVName = nil
             flags.statefulSet = client.statefulSet?.name.description
             flags.endpoints = flags.statefulSet == nil ? client.endpoints.map(\.description) : nil
-            (flags.trustedCAFile, flags.serverName) = (settings.trustedCAFile, settings.serverName)
-            (flags.certFile, flags.keyFile, flags.user) = (settings.certFile, settings.keyFile, settings.username)
+            flags.trustedCAFile = settings.trustedCAFile
+            flags.serverName = settings.serverName
+            flags.certFile = settings.certFile
+            flags.keyFile = settings.keyFile
+            flags.user = settings.username
         }
         flags.insecureSkipTLSVerify = settings.insecureSkipTLSVerify
         output.invocation.connection = flags.printed

@@ -18,7 +18,10 @@ package struct PlaybookJob: Sendable {
         var progress: ProgressMode
 
         package init(reports: [ReportTarget], events: String?, ci: CIChoice, progress: ProgressMode) {
-            (self.reports, self.events, self.ci, self.progress) = (reports, events, ci, progress)
+            self.reports = reports
+            self.events = events
+            self.ci = ci
+            self.progress = progress
         }
     }
 
@@ -238,7 +241,9 @@ package struct PlaybookJob: Sendable {
             if let planned { rehearsal?.compare(planned, with: record) }
             record.rehearsal = rehearsal
             if record.verdict == .done, let failure = await shortcoming?(record) {
-                (record.verdict, record.exitCode, record.error) = (.failed, Verdict.failed.exitCode, failure)
+                record.verdict = .failed
+                record.exitCode = Verdict.failed.exitCode
+                record.error = failure
                 setting.journal?.append(.ended(JournalEnd(record)))
             }
             return record

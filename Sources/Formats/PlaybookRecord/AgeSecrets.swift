@@ -6,20 +6,20 @@ import Glibc
 /// secret, and tells the reader what was removed.
 package enum AgeSecrets {
     /// Whether `text` has such a key.
-    package static func occur(in text: String) -> Bool { !places(in: text).isEmpty }
+    package static func occur(in text: String) -> Bool { !ranges(in: text).isEmpty }
 
     /// The positions of the secret parts in the UTF-8 of `text`, in order; a wrapped key has one for each line.
-    package static func places(in text: String) -> [Range<Int>] {
+    package static func ranges(in text: String) -> [Range<Int>] {
         var text = text
-        return text.withUTF8 { places(in: UnsafeRawBufferPointer($0)) }
+        return text.withUTF8 { ranges(in: UnsafeRawBufferPointer($0)) }
     }
 
-    static func places(in text: UnsafeRawBufferPointer) -> [Range<Int>] {
+    static func ranges(in text: UnsafeRawBufferPointer) -> [Range<Int>] {
         guard let start = text.baseAddress else { return [] }
         var (found, from): ([Range<Int>], Int) = ([], "AGE".utf8.count)
         while from < text.count, let next = memchr(start + from, Int32(UInt8(ascii: "-")), text.count - from) {
             let hyphen = UnsafeRawPointer(next) - start
-            var reader = KeyReader(text: text, place: hyphen - "AGE".utf8.count)
+            var reader = KeyReader(text: text, position: hyphen - "AGE".utf8.count)
             found += reader.key()
             // The next key can follow without a space.
             from = hyphen + 1
@@ -31,7 +31,7 @@ package enum AgeSecrets {
 /// Reads one key.
 private struct KeyReader {
     let text: UnsafeRawBufferPointer
-    var place: Int
+    var position: Int
 
     /// The number of digits of a key; those of plugins can have more.
     private static let length = 58
@@ -41,7 +41,7 @@ private struct KeyReader {
 
     /// The secret parts of the key that begins here; none if no key does.
     mutating func key() -> [Range<Int>] {
-        guard text[place].lowered == UInt8(ascii: "a"), take("age-") else { return [] }
+        guard text[position].lowered == UInt8(ascii: "a"), take("age-") else { return [] }
         if take("secret-key-") {
             _ = take("pq-")
         } else {
@@ -82,8 +82,8 @@ private struct KeyReader {
         var ahead = self
         for byte in expected.utf8 {
             ahead.skipBreak()
-            guard ahead.place < text.count, text[ahead.place].lowered == byte else { return false }
-            ahead.place += 1
+            guard ahead.position < text.count, text[ahead.position].lowered == byte else { return false }
+            ahead.position += 1
         }
         self = ahead
         return true
@@ -91,16 +91,16 @@ private struct KeyReader {
 
     private mutating func word() -> Range<Int> {
         skipBreak()
-        let start = place
-        while place < text.count, text[place].isLetter || text[place].isDigit { place += 1 }
-        return start..<place
+        let start = position
+        while position < text.count, text[position].isLetter || text[position].isDigit { position += 1 }
+        return start..<position
     }
 
     /// Skips what wrapping leaves: white space, a backslash before it, and `\n` in quoted text.
     private mutating func skipBreak() {
-        while place < text.count, " \t\r\n\\".utf8.contains(text[place]) {
-            let isEscape = text[place] == UInt8(ascii: "\\") && place + 1 < text.count
-            place += isEscape && "nrt".utf8.contains(text[place + 1]) ? 2 : 1
+        while position < text.count, " \t\r\n\\".utf8.contains(text[position]) {
+            let isEscape = text[position] == UInt8(ascii: "\\") && position + 1 < text.count
+            position += isEscape && "nrt".utf8.contains(text[position + 1]) ? 2 : 1
         }
     }
 }

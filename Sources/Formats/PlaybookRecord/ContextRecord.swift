@@ -39,7 +39,9 @@ package struct StatefulSetName: Sendable, Hashable, CustomStringConvertible {
         guard let match = text.wholeMatch(of: /(?:(.+)\/)?([a-z0-9][a-z0-9-]*)\/([a-z0-9][a-z0-9-]*)/) else {
             return nil
         }
-        (context, namespace, name) = (String(match.1 ?? ""), String(match.2), String(match.3))
+        context = String(match.1 ?? "")
+        namespace = String(match.2)
+        name = String(match.3)
     }
 
     package var description: String { (context.isEmpty ? "" : context + "/") + "\(namespace)/\(name)" }

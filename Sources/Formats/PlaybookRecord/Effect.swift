@@ -48,8 +48,12 @@ package struct Effect: Sendable, Hashable, Codable {
             old: [UInt8]? = nil, new: [UInt8]? = nil, oldRevision: Int64? = nil, keys: ChangedKeys? = nil,
             terms: [String] = [], facts: [String] = []
         ) {
-            (self.old, self.new, self.oldRevision) = (old, new, oldRevision)
-            (self.keys, self.terms, self.facts) = (keys, terms, facts)
+            self.old = old
+            self.new = new
+            self.oldRevision = oldRevision
+            self.keys = keys
+            self.terms = terms
+            self.facts = facts
         }
 
         package static func == (left: Self, right: Self) -> Bool { true }
@@ -65,7 +69,8 @@ package struct Effect: Sendable, Hashable, Codable {
         _ id: String, _ change: Change, before: String? = nil, after: String? = nil, certainty: Certainty = .will,
         overrides: Set<RiskOverride> = [], value: ValueDigest? = nil, contents: Contents = Contents(old: nil, new: nil)
     ) {
-        (self.value, self.contents) = (value, contents)
+        self.value = value
+        self.contents = contents
         self.id = id
         self.change = change
         self.before = before
@@ -111,7 +116,9 @@ package struct ChangedKeys: Sendable, Equatable {
         package var shown: (old: [UInt8]?, new: [UInt8]?)
 
         package init(key: [UInt8], value: String?, oldRevision: Int64) {
-            (self.key, self.value, self.oldRevision) = (key, value, oldRevision)
+            self.key = key
+            self.value = value
+            self.oldRevision = oldRevision
         }
     }
 

@@ -10,6 +10,8 @@ package struct ErrorRecord: Sendable, Codable {
     package var incidents: [LostKeysRecord.Incident]?
 
     package init(_ verdict: Verdict, _ error: FailureRecord) {
-        (self.verdict, exitCode, self.error) = (verdict, verdict.exitCode, error)
+        self.verdict = verdict
+        exitCode = verdict.exitCode
+        self.error = error
     }
 }

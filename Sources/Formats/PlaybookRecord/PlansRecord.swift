@@ -14,11 +14,15 @@ package struct PlansRecord: Sendable, Codable {
         package var path: String
         package var reason: String
 
-        package init(path: String, reason: String) { (self.path, self.reason) = (path, reason) }
+        package init(path: String, reason: String) {
+            self.path = path
+            self.reason = reason
+        }
     }
 
     package init(_ plans: [RunRecord], skipped: [Skipped]) {
-        (self.plans, self.skipped) = (plans, skipped)
+        self.plans = plans
+        self.skipped = skipped
         changed = plans.contains { $0.changed == true }
         let codes = plans.map(\.exitCode)
         exitCode = codes.first { $0 != 0 && $0 != Verdict.changesPending.exitCode } ?? codes.max() ?? 0

@@ -61,8 +61,8 @@ package final class Redactor: Sendable {
         var text = text
         return text.withUTF8 { bytes in
             let bytes = UnsafeRawBufferPointer(bytes)
-            let places = (known.places(in: bytes) + AgeSecrets.places(in: bytes)).merged
-            return places.isEmpty ? nil : Self.without(places, bytes)
+            let ranges = (known.ranges(in: bytes) + AgeSecrets.ranges(in: bytes)).merged
+            return ranges.isEmpty ? nil : Self.without(ranges, bytes)
         } ?? text
     }
 
@@ -70,16 +70,16 @@ package final class Redactor: Sendable {
     package func knowsSecret(in text: String) -> Bool {
         let known = state.withLock { $0.forms }
         var text = text
-        return text.withUTF8 { !known.places(in: UnsafeRawBufferPointer($0)).isEmpty }
+        return text.withUTF8 { !known.ranges(in: UnsafeRawBufferPointer($0)).isEmpty }
     }
 
-    private static func without(_ places: [Range<Int>], _ text: UnsafeRawBufferPointer) -> String {
+    private static func without(_ ranges: [Range<Int>], _ text: UnsafeRawBufferPointer) -> String {
         var clean: [UInt8] = []
         var end = 0
-        for place in places {
-            clean += text[end..<place.lowerBound]
+        for position in ranges {
+            clean += text[end..<position.lowerBound]
             clean += Array("***".utf8)
-            end = place.upperBound
+            end = position.upperBound
         }
         clean += text[end...]
         return String(decoding: clean, as: UTF8.self)
@@ -122,11 +122,11 @@ extension [Range<Int>] {
     var merged: [Range<Int>] {
         guard count > 1 else { return self }
         var merged: [Range<Int>] = []
-        for place in sorted(by: { $0.lowerBound < $1.lowerBound }) {
-            if let last = merged.last, place.lowerBound <= last.upperBound {
-                merged[merged.count - 1] = last.lowerBound..<Swift.max(last.upperBound, place.upperBound)
+        for position in sorted(by: { $0.lowerBound < $1.lowerBound }) {
+            if let last = merged.last, position.lowerBound <= last.upperBound {
+                merged[merged.count - 1] = last.lowerBound..<Swift.max(last.upperBound, position.upperBound)
             } else {
-                merged.append(place)
+                merged.append(position)
             }
         }
         return merged

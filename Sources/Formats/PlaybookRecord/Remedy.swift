@@ -18,7 +18,11 @@ package struct Remedy: Sendable, Hashable, Codable {
         cause: String? = nil, meaning: String? = nil, help: String? = nil, command: [String]? = nil,
         override: Override? = nil
     ) {
-        (self.cause, self.meaning, self.help, self.command, self.override) = (cause, meaning, help, command, override)
+        self.cause = cause
+        self.meaning = meaning
+        self.help = help
+        self.command = command
+        self.override = override
     }
 
     /// The help with its command, as JSON and journals have it.
@@ -77,7 +81,8 @@ package struct Remedy: Sendable, Hashable, Codable {
         package var price: String
 
         package init(_ arguments: [String: String], to price: String) {
-            (self.arguments, self.price) = (arguments, price)
+            self.arguments = arguments
+            self.price = price
         }
         package init(_ argument: String, to price: String) { self.init([argument: "true"], to: price) }
 

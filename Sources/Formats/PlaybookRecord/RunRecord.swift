@@ -80,7 +80,10 @@ package struct RunRecord: Sendable, Codable {
         package var path: String
         package var recorded: Timestamp
 
-        package init(path: String, recorded: Timestamp) { (self.path, self.recorded) = (path, recorded) }
+        package init(path: String, recorded: Timestamp) {
+            self.path = path
+            self.recorded = recorded
+        }
     }
 
     package enum Kind: String, Sendable, Codable {

@@ -17,15 +17,15 @@ struct SecretIndex: Sendable {
     }
 
     /// Every place of every form, also those that overlap.
-    func places(in text: UnsafeRawBufferPointer) -> [Range<Int>] {
+    func ranges(in text: UnsafeRawBufferPointer) -> [Range<Int>] {
         guard !forms.isEmpty else { return [] }
         var found: [Range<Int>] = []
         var start = 0
         while start < text.count - 1 {
             if beginsForm[Int(text[start])], let known = lengths[Self.pair(text[start], text[start + 1])] {
                 for length in known where start + length <= text.count {
-                    let place = start..<start + length
-                    if forms.contains(ArraySlice(text[place])) { found.append(place) }
+                    let position = start..<start + length
+                    if forms.contains(ArraySlice(text[position])) { found.append(position) }
                 }
             }
             start += 1

@@ -5,7 +5,7 @@ import PlaybookLanguage
 package import PlaybookRecord
 
 /// `notify`: sends the state of the run to a webhook.
-struct Notify: Action, AcceptsStandIns {
+struct Notify: Action, AcceptsPlaceholders {
     static let name = "notify"
     static let needs = ClusterNeed.keys
     static let summary = "Send a message about the run to a webhook."
@@ -37,7 +37,7 @@ struct Notify: Action, AcceptsStandIns {
     ]
     static let traits: Set<ActionTrait> = [.letsOthersAct, .notRehearsed]
     static let changesCluster = false
-    static let standIns = Pause.standIns
+    static let placeholders = Pause.placeholders
 
     @ArgumentGroup var webhook: WebhookFields
     @Argument("The message; a summary of the run by default.") var message: ChatMessage?
@@ -68,13 +68,13 @@ struct Notify: Action, AcceptsStandIns {
     }
 
     func act(
-        _ seen: Void, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Void, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         let content =
-            body.map { performer.report.redact($0.text) }
-            ?? Notification(report: performer.report, message: message).json
+            body.map { executor.report.redact($0.text) }
+            ?? Notification(report: executor.report, message: message).json
         var outputs = prediction.outputs
-        outputs.status = try await Webhook(webhook, performer.secrets)?.send(content, type: contentType)
+        outputs.status = try await Webhook(webhook, executor.secrets)?.send(content, type: contentType)
         return outputs
     }
 }

@@ -31,7 +31,8 @@ import HTTPCommon
         self.exchange = exchange
         self.loop = loop
         self.certificateName = certificateName
-        (tlsContents, tlsGeneration) = (loop.tlsFiles.contents, loop.tlsFiles.generation)
+        tlsContents = loop.tlsFiles.contents
+        tlsGeneration = loop.tlsFiles.generation
         fields = StringList(request.headerLines(bodySize: exchange.bodySize))
         let route = loop.configuration.tls.routes?.find(request.origin, false)
         // Nothing can listen on port 0.

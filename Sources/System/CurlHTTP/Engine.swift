@@ -55,7 +55,10 @@ final class Engine: Sendable {
     /// Takes the queued commands, and whether the engine is closing. Only for the engine's thread.
     func takeCommands() -> (commands: [Command], isClosing: Bool) {
         inbox.withLock { inbox in
-            defer { (inbox.commands, inbox.isAsleep) = ([], false) }
+            defer {
+                inbox.commands = []
+                inbox.isAsleep = false
+            }
             return (inbox.commands, inbox.isClosing)
         }
     }

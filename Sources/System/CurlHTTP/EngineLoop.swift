@@ -167,7 +167,7 @@ extension EngineLoop {
 
     private func probe(_ origin: HTTPOrigin) {
         guard let rule = configuration.liveness else { return }
-        let request = HTTPRequest(.get, origin, rule.path, connection: .own, deadline: now + rule.patience)
+        let request = HTTPRequest(.get, origin, rule.path, connection: .own, deadline: now + rule.timeout)
         do throws(HTTPError) {
             try engine.pool.engine(for: .own).start(Exchange(request, asker: engine))
         } catch {
@@ -186,7 +186,7 @@ extension EngineLoop {
                 // Later exchanges must not use this connection.
                 exchange.handle?.breakConnection()
                 let forwarded = configuration.tls.routes?.failure(origin, .unknown)
-                end(exchange, forwarded ?? .silent(origin, after: rule.patience))
+                end(exchange, forwarded ?? .silent(origin, after: rule.timeout))
             }
         }
     }

@@ -85,7 +85,8 @@ final class Exchange: @unchecked Sendable {
             if response.unread.isEmpty || response.unread.count + bytes.count <= bufferBytes {
                 unsafe response.unread.append(contentsOf: bytes)
             } else {
-                (isTaken, response.isPaused) = (false, true)
+                isTaken = false
+                response.isPaused = true
             }
         }
         return isTaken
@@ -120,7 +121,8 @@ final class Exchange: @unchecked Sendable {
         var wasPaused = false
         update { response in
             response.reader = reader
-            (wasPaused, response.isPaused) = (response.isPaused, false)
+            wasPaused = response.isPaused
+            response.isPaused = false
         }
         if wasPaused { engine.submit(.resumeReceiving(self)) }
     }

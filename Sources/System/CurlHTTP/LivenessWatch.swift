@@ -4,16 +4,16 @@ package import HTTPCommon
 ///
 /// The kernel acknowledges TCP packets even for a stopped process, so only a request can show whether a server
 /// responds. If an exchange has received nothing for `quiet`, the path `path` is requested on a separate connection.
-/// Any response, refusal or close counts. If nothing arrives within `patience`, all exchanges with that origin fail
+/// Any response, refusal or close counts. If nothing arrives within `timeout`, all exchanges with that origin fail
 /// that have received nothing in the meantime.
 package struct HTTPLiveness: Sendable {
     package var quiet: Duration
-    package var patience: Duration
+    package var timeout: Duration
     package var path: String
 
-    package init(quiet: Duration, patience: Duration, path: String) {
+    package init(quiet: Duration, timeout: Duration, path: String) {
         self.quiet = quiet
-        self.patience = patience
+        self.timeout = timeout
         self.path = path
     }
 }

@@ -34,8 +34,10 @@ package struct X509Fields: Sendable, Equatable {
             .map { String(decoding: $0, as: UTF8.self) }
         starts = start
         expires = end
-        (subject, issuer) = (field(CRYPTO_SHIM_SUBJECT), field(CRYPTO_SHIM_ISSUER))
-        (keyID, issuerKeyID) = (field(CRYPTO_SHIM_KEY_ID), field(CRYPTO_SHIM_ISSUER_KEY_ID))
+        subject = field(CRYPTO_SHIM_SUBJECT)
+        issuer = field(CRYPTO_SHIM_ISSUER)
+        keyID = field(CRYPTO_SHIM_KEY_ID)
+        issuerKeyID = field(CRYPTO_SHIM_ISSUER_KEY_ID)
     }
 
     /// The last common name in a name that is given as DER; empty if it has none.

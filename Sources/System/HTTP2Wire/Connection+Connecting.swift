@@ -54,7 +54,8 @@ extension Connection {
         case .waits: look(at: race.nextStart)
         case .failed(let error): fail(.cannotConnect(origin, error))
         case .connected(let connected):
-            (file, address) = (connected, race.winner)
+            file = connected
+            address = race.winner
             poller.watch(file, for: self, isNew: false, writing: false)
             if origin.socketPath == nil { setOptions() }
             if context == nil { greet() } else { beginTLS() }

@@ -60,7 +60,8 @@ extension Connection {
         guard id > 0 else {
             // No stream IDs left, or out of memory.
             Unmanaged<Exchange>.fromOpaque(place).release()
-            (isLeaving, isExhausted) = (true, true)
+            isLeaving = true
+            isExhausted = true
             return move(exchange)
         }
         // The silence of an idle server does not count.
@@ -192,8 +193,10 @@ extension Connection {
         let wasOpen = if case .open = stage { true } else { false }
         if !isLeaving, takesCalls { pool.avoid(address) }
         if wasOpen { _ = configuration.tls.routes?.report(origin, .closed) }
-        (isLeaving, isExhausted) = (true, true)
-        (question, standIn) = (nil, nil)
+        isLeaving = true
+        isExhausted = true
+        question = nil
+        standIn = nil
         if !wasOpen { connectFailure = failure(.nothing) }
         for exchange in active {
             var error = failure(sent(exchange))

@@ -14,7 +14,10 @@ extension Connection {
                 // The server has sent nothing since the request.
                 if exchange.slot >= 0 && lastHeard <= exchange.begun { isAnswered = false }
                 // A check that fails no call by itself has held this call back. The stricter check replaces it.
-                if question?.needsProof == true { (question, isAnswered) = (nil, false) }
+                if question?.needsProof == true {
+                    question = nil
+                    isAnswered = false
+                }
                 give(up: exchange, HTTPError.deadline)
             }
             if !isAnswered { ask(now, configuration.connectTimeout) }
@@ -34,7 +37,7 @@ extension Connection {
     private func keepQuestion(_ now: UInt64) {
         if let question, question.end <= now, isUploading(since: question.backlog) {
             // The check has to wait behind a large request.
-            self.question = (now.after(question.patience.nanoseconds), question.patience, backlog, question.needsProof)
+            self.question = (now.after(question.timeout.nanoseconds), question.timeout, backlog, question.needsProof)
         } else if let question, question.end <= now {
             let needsProof = question.needsProof && pool.needsProof
             if needsProof, awaitsProof() {
@@ -42,14 +45,14 @@ extension Connection {
                 return
             }
             lose(movesWaiting: needsProof) { sent in
-                var error = HTTPError.silent(self.origin, after: question.patience)
+                var error = HTTPError.silent(self.origin, after: question.timeout)
                 error.sent = sent
                 return self.configuration.tls.routes?.failure(self.origin, sent) ?? error
             }
         } else if let liveness = configuration.liveness, !active.isEmpty,
             lastHeard.after(liveness.quiet.nanoseconds) <= now
         {
-            ask(now, liveness.patience, needsProof: configuration.sparesOnlyServer)
+            ask(now, liveness.timeout, needsProof: configuration.sparesOnlyServer)
         }
     }
 
@@ -67,10 +70,10 @@ extension Connection {
     ///
     /// This sends empty SETTINGS, which the server must acknowledge. etcd closes connections that send more than one
     /// PING in five seconds.
-    private func ask(_ now: UInt64, _ patience: Duration, needsProof: Bool = false) {
+    private func ask(_ now: UInt64, _ timeout: Duration, needsProof: Bool = false) {
         guard question == nil, let session, case .open = stage else { return }
         _ = nghttp2_submit_settings(session, 0, nil, 0)
-        question = (now.after(patience.nanoseconds), patience, 0, needsProof)
+        question = (now.after(timeout.nanoseconds), timeout, 0, needsProof)
         pump()
         question?.backlog = backlog
     }

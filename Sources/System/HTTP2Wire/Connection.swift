@@ -110,7 +110,7 @@ final class Connection: @unchecked Sendable {
     /// When acknowledgements must be sent; `.max` if there are none.
     var owesBy = UInt64.max
     /// When the server must have responded to a check, and how many bytes had not reached it yet; nil if there is none.
-    var question: (end: UInt64, patience: Duration, backlog: Int, needsProof: Bool)?
+    var question: (end: UInt64, timeout: Duration, backlog: Int, needsProof: Bool)?
     /// Whether it accepts no new exchanges.
     var isLeaving = false { didSet { hasGone.store(isLeaving, ordering: .relaxed) } }
     var due = Due()

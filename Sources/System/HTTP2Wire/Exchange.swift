@@ -242,7 +242,10 @@ struct ByteQueue {
 
     mutating func removeFirst(_ count: Int) {
         start += count
-        if start == stop { (start, stop) = (0, 0) }
+        if start == stop {
+            start = 0
+            stop = 0
+        }
     }
 
     private mutating func makeRoom(_ count: Int) {
@@ -252,7 +255,8 @@ struct ByteQueue {
             room = .allocate(byteCount: max(2 * room.count, held + count), alignment: 16)
         }
         room.copyMemory(from: UnsafeRawBufferPointer(rebasing: old[start..<stop]))
-        (start, stop) = (0, held)
+        start = 0
+        stop = held
         if old.baseAddress != room.baseAddress { old.deallocate() }
     }
 

@@ -8,14 +8,14 @@ package struct HTTP2Configuration: Sendable {
     /// How long it may take to connect, including TLS and the server's SETTINGS.
     package var connectTimeout: Duration
     /// Keep-alive: after how much silence a server is checked, and how long it may take to respond. Nil for no checks.
-    package var liveness: (quiet: Duration, patience: Duration)?
+    package var liveness: (quiet: Duration, timeout: Duration)?
     /// Whether a client with one origin keeps a silent connection until that origin responds on a new one.
     package var sparesOnlyServer = false
     package var userAgent: String
 
     package init(
         tls: HTTPTLSSettings = HTTPTLSSettings(), connectTimeout: Duration = .seconds(10),
-        liveness: (quiet: Duration, patience: Duration)? = nil, userAgent: String = "etcd-playbook"
+        liveness: (quiet: Duration, timeout: Duration)? = nil, userAgent: String = "etcd-playbook"
     ) {
         self.tls = tls
         self.connectTimeout = connectTimeout

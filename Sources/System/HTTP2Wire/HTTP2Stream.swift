@@ -131,7 +131,10 @@ extension HTTP2Answer {
         case 7 where name.isSame(":status"):
             // A second status replaces an informational response (1xx).
             status = value.number ?? 0
-            (isGRPC, contentType, hasStatus, grpcStatus) = (false, nil, false, nil)
+            isGRPC = false
+            contentType = nil
+            hasStatus = false
+            grpcStatus = nil
         case 11 where name.isSame("grpc-status"):
             hasStatus = true
             grpcStatus = value.number

@@ -76,10 +76,10 @@ extension HTTPError {
         HTTPError(.invalidRequest, "\(what) has characters that cannot be sent", sent: .nothing)
     }
 
-    package static func silent(_ origin: HTTPOrigin, after patience: Duration) -> HTTPError {
+    package static func silent(_ origin: HTTPOrigin, after timeout: Duration) -> HTTPError {
         HTTPError(
             .silent,
-            "\(origin.bracketedHost):\(origin.port) does not respond: there was no response to a probe within \(patience)",
+            "\(origin.bracketedHost):\(origin.port) does not respond: there was no response to a probe within \(timeout)",
             sent: .unknown)
     }
 }

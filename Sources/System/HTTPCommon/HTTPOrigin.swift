@@ -84,7 +84,10 @@ package final class PortRoutes: Sendable, Hashable {
     package init(
         find: @escaping @Sendable (HTTPOrigin, Bool) -> Result<HTTPOrigin, HTTPError>,
         report: @escaping @Sendable (HTTPOrigin, Event) -> String?
-    ) { (self.find, self.report) = (find, report) }
+    ) {
+        self.find = find
+        self.report = report
+    }
 
     /// Reports a connection that hangs or was closed at once, and returns its error, which blames neither etcd nor TLS.
     package func failure(_ origin: HTTPOrigin, _ sent: HTTPError.Sent) -> HTTPError {

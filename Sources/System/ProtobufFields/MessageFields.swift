@@ -3,7 +3,7 @@
 /// Its functions can be inlined into other modules, because large responses and databases have millions of fields.
 package struct MessageFields {
     @usableFromInline let bytes: UnsafeRawBufferPointer
-    @usableFromInline var place = 0
+    @usableFromInline var position = 0
     /// Whether the message is invalid. It has no fields after that place.
     package private(set) var isDamaged = false
 
@@ -17,11 +17,11 @@ package struct MessageFields {
     @inlinable package init(_ bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
 
     /// What follows the last field that was read.
-    @inlinable package var rest: UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: bytes[place...]) }
+    @inlinable package var rest: UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: bytes[position...]) }
 
     /// Nil at the end, or if the message is invalid.
     @inlinable @inline(__always) package mutating func next() -> (number: UInt64, value: Value)? {
-        guard place < bytes.count, let tag = integer() else { return nil }
+        guard position < bytes.count, let tag = integer() else { return nil }
         switch tag & 7 {
         case 0: return integer().map { (tag >> 3, .integer($0)) }
         case 1: return skip(8).map { _ in (tag >> 3, .other) }
@@ -36,9 +36,9 @@ package struct MessageFields {
     @usableFromInline mutating func damage() { isDamaged = true }
 
     @inlinable @inline(__always) mutating func integer() -> UInt64? {
-        if place < bytes.count, bytes[place] < 0x80 {
-            place += 1
-            return UInt64(bytes[place - 1])
+        if position < bytes.count, bytes[position] < 0x80 {
+            position += 1
+            return UInt64(bytes[position - 1])
         }
         return longInteger()
     }
@@ -46,9 +46,9 @@ package struct MessageFields {
     @usableFromInline mutating func longInteger() -> UInt64? {
         var value: UInt64 = 0
         var shift: UInt64 = 0
-        while place < bytes.count, shift < 64 {
-            let byte = bytes[place]
-            place += 1
+        while position < bytes.count, shift < 64 {
+            let byte = bytes[position]
+            position += 1
             value |= UInt64(byte & 0x7F) << shift
             if byte < 0x80 { return value }
             shift += 7
@@ -58,11 +58,11 @@ package struct MessageFields {
     }
 
     @inlinable @inline(__always) mutating func skip(_ count: UInt64) -> UnsafeRawBufferPointer? {
-        guard count <= UInt64(bytes.count - place) else {
+        guard count <= UInt64(bytes.count - position) else {
             damage()
             return nil
         }
-        defer { place += Int(count) }
-        return UnsafeRawBufferPointer(rebasing: bytes[place..<(place + Int(count))])
+        defer { position += Int(count) }
+        return UnsafeRawBufferPointer(rebasing: bytes[position..<(position + Int(count))])
     }
 }

@@ -46,22 +46,31 @@ package struct ChildLaunch: Sendable {
         _ executable: String, _ arguments: [String], environment: [String: String]?, input: String = "/dev/null",
         output: String = "/dev/null", errors: String = "/dev/null", folder: String? = nil
     ) {
-        (self.executable, self.arguments, self.environment) = (executable, arguments, environment)
-        (self.input, self.output, self.errors) = (.file(input), .file(output), .file(errors))
+        self.executable = executable
+        self.arguments = arguments
+        self.environment = environment
+        self.input = .file(input)
+        self.output = .file(output)
+        self.errors = .file(errors)
         self.folder = folder
     }
 
     /// A foreground child, which uses the parent's terminal and receives its Ctrl-C.
     package init(foreground executable: String, _ arguments: [String], environment: [String: String]) {
         self.init(executable, arguments, environment: environment)
-        (input, output, errors) = (.inherited, .inherited, .inherited)
-        (ownGroup, getsPasswords) = (false, true)
+        input = .inherited
+        output = .inherited
+        errors = .inherited
+        ownGroup = false
+        getsPasswords = true
     }
 
     /// A background child whose output and errors are read with `collect`.
     package init(collecting executable: String, _ arguments: [String], environment: [String: String]?) {
         self.init(executable, arguments, environment: environment)
-        (output, errors, keepsDescriptors) = (.pipe, .pipe, true)
+        output = .pipe
+        errors = .pipe
+        keepsDescriptors = true
     }
 
     /// Keeps the variables with the passwords of clusters away from all later children.
@@ -93,7 +102,9 @@ extension ChildLaunch {
         ends.append(try open(output, isInput: false))
         ends.append(try open(errors, isInput: false))
         var request = spawn_request()
-        (request.input, request.output, request.errors) = (ends[0].theirs, ends[1].theirs, ends[2].theirs)
+        request.input = ends[0].theirs
+        request.output = ends[1].theirs
+        request.errors = ends[2].theirs
         request.place =
             isIndependent || !hasTerminal ? SPAWN_OWN_SESSION : ownGroup ? SPAWN_OWN_GROUP : SPAWN_SAME_GROUP
         request.death_signal = isIndependent ? 0 : deathSignal
@@ -117,7 +128,8 @@ extension ChildLaunch {
             withCStrings([name ?? executable] + arguments) { words in
                 withCStrings(variables) { variables in
                     closed.withUnsafeBufferPointer { closed in
-                        (request.paths, request.arguments) = (paths, words)
+                        request.paths = paths
+                        request.arguments = words
                         request.environment = environment == nil ? UnsafePointer(environ) : variables
                         request.closed = closed.baseAddress
                         return spawn_child(&request, &pid)

@@ -56,7 +56,8 @@ package struct FileFacts: Sendable {
     package init?(_ path: String) {
         var facts = stat()
         guard lstat(path, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG else { return nil }
-        (bytes, modified) = (Int64(facts.st_size), facts.st_mtim.tv_sec)
+        bytes = Int64(facts.st_size)
+        modified = facts.st_mtim.tv_sec
         // Some file systems report no blocks.
         let space = facts.st_blocks > 0 ? Int64(facts.st_blocks) * 512 : bytes
         ownSpace = facts.st_nlink > 1 ? 0 : space

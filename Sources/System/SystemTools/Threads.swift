@@ -119,7 +119,7 @@ package final class FileThread: Sendable {
 
     private func drain() {
         repeat {
-            while handedOver.wait(timeout: .now() + Self.patience) == .success { take()?() }
+            while handedOver.wait(timeout: .now() + Self.timeout) == .success { take()?() }
         } while !mayEnd()
     }
 
@@ -135,7 +135,7 @@ package final class FileThread: Sendable {
         }
     }
 
-    private static let patience = DispatchTimeInterval.milliseconds(200)
+    private static let timeout = DispatchTimeInterval.milliseconds(200)
 }
 
 /// A pair of connected sockets by which one thread wakes another out of `poll`.

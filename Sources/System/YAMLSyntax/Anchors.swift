@@ -27,10 +27,10 @@ struct Anchors {
     /// Adds an anchor; returns the position of an earlier one with the same name.
     mutating func define(_ name: String, _ node: Node, cost: Int, height: Int, at range: SourceRange) -> SourceRange? {
         let earlier = targets[name]
-        let place = SourceRange(
+        let position = SourceRange(
             line: range.start.line, column: range.start.column, length: name.unicodeScalars.count + 1)
         targets[name] = Target(
-            node: node, cost: cost, height: height, bytes: node.textBytes, range: place,
+            node: node, cost: cost, height: height, bytes: node.textBytes, range: position,
             isUsed: earlier?.isUsed ?? false)
         return earlier?.range
     }

@@ -182,8 +182,8 @@ struct Composer {
         surroundings.removeLast()
         if let tag = properties.tag, options.refusesExtras {
             let length = tag.unicodeScalars.count
-            let place = SourceRange(line: event.range.start.line, column: event.range.start.column, length: length)
-            problems.append(.tag(tag, text: nil, at: place))
+            let position = SourceRange(line: event.range.start.line, column: event.range.start.column, length: length)
+            problems.append(.tag(tag, text: nil, at: position))
             node.isFaulty = true
         }
         if let anchor = properties.anchor {
@@ -301,23 +301,23 @@ struct Composer {
 
     // MARK: Limits
 
-    private mutating func count(_ added: Int, at place: SourcePosition) throws(Abandoned) {
+    private mutating func count(_ added: Int, at position: SourcePosition) throws(Abandoned) {
         nodes += added
         guard nodes <= options.limits.nodes else {
             throw abandon(
                 .limitExceeded(
                     "a file can have at most \(options.limits.nodes) values, including those that aliases stand for",
-                    at: place))
+                    at: position))
         }
     }
 
-    private func tooDeep(at place: SourcePosition) -> SyntaxProblem {
-        .limitExceeded("lists and mappings can be nested at most \(options.limits.depth) deep", at: place)
+    private func tooDeep(at position: SourcePosition) -> SyntaxProblem {
+        .limitExceeded("lists and mappings can be nested at most \(options.limits.depth) deep", at: position)
     }
 
-    private func tooManyProblems(at place: SourcePosition) -> SyntaxProblem {
+    private func tooManyProblems(at position: SourcePosition) -> SyntaxProblem {
         .limitExceeded(
-            "there are more than \(options.limits.problems) findings; the rest of the file is not read", at: place)
+            "there are more than \(options.limits.problems) findings; the rest of the file is not read", at: position)
     }
 
     private mutating func abandon(_ problem: SyntaxProblem) -> Abandoned {

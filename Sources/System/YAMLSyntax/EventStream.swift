@@ -38,7 +38,7 @@ import CLibYAML
         let problem = unsafe parser.problem.map { unsafe String(cString: $0) }
         let context = unsafe parser.context.map { unsafe String(cString: $0) }
         return unsafe ParserFault(
-            problem: problem ?? "cannot be read", place: Self.position(parser.problem_mark), context: context,
+            problem: problem ?? "cannot be read", position: Self.position(parser.problem_mark), context: context,
             start: context == nil ? nil : Self.position(parser.context_mark))
     }
 

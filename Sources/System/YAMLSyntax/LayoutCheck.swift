@@ -26,7 +26,7 @@ struct LayoutCheck {
 
     /// The text between two scalars: brackets, dashes, whitespace and comments.
     func comments(in gap: Substring.UnicodeScalarView, from start: SourcePosition) -> SyntaxProblem? {
-        var place = start
+        var position = start
         // A block scalar ends after its last line, so the next text starts a new line.
         var before: Unicode.Scalar = start.column == 1 ? "\n" : "x"
         var isComment = false
@@ -36,15 +36,15 @@ struct LayoutCheck {
             if character == "\n" { isComment = false }
             if isBlank { isProperty = false }
             if !isComment, !isProperty, character == "#" {
-                guard before == " " || before == "\t" || before == "\n" else { return .tightComment(at: place) }
+                guard before == " " || before == "\t" || before == "\n" else { return .tightComment(at: position) }
                 isComment = true
             }
             if !isComment, character == "&" || character == "!" || character == "%" { isProperty = true }
             before = character
-            place =
+            position =
                 character == "\n"
-                ? SourcePosition(line: place.line + 1, column: 1)
-                : SourcePosition(line: place.line, column: place.column + 1)
+                ? SourcePosition(line: position.line + 1, column: 1)
+                : SourcePosition(line: position.line, column: position.column + 1)
         }
         return nil
     }
@@ -63,8 +63,8 @@ struct LayoutCheck {
     private func indentation(of text: Substring, line: Int, _ column: Int) -> SyntaxProblem? {
         let spaces = text.unicodeScalars.prefix { $0 == " " }.count
         guard spaces < column else { return nil }
-        let place = SourceRange(line: line, column: spaces + 1)
-        return text.unicodeScalars.dropFirst(spaces).first == "\t" ? .tab(at: place) : .notIndented(at: place)
+        let position = SourceRange(line: line, column: spaces + 1)
+        return text.unicodeScalars.dropFirst(spaces).first == "\t" ? .tab(at: position) : .notIndented(at: position)
     }
 
     // MARK: Block scalars
@@ -104,9 +104,10 @@ extension SyntaxProblem {
             .syntax, at: range, "a dash alone is not a value", help: "write \"-\" in quotes", replacement: "\"-\"")
     }
 
-    fileprivate static func tightComment(at place: SourcePosition) -> SyntaxProblem {
+    fileprivate static func tightComment(at position: SourcePosition) -> SyntaxProblem {
         SyntaxProblem(
-            .syntax, at: SourceRange(line: place.line, column: place.column), "a comment needs a space before the #",
+            .syntax, at: SourceRange(line: position.line, column: position.column),
+            "a comment needs a space before the #",
             help: "write \" #\"")
     }
 

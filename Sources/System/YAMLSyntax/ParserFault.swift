@@ -4,7 +4,7 @@
 /// This type finds the actual mistake.
 struct ParserFault {
     var problem: String
-    var place: SourcePosition
+    var position: SourcePosition
     var context: String?
     /// The start of the element that was being read; nil if libyaml does not report it.
     var start: SourcePosition?
@@ -14,13 +14,13 @@ struct ParserFault {
     /// Converts the error to a finding.
     func problem(in source: SourceText) -> SyntaxProblem {
         markdownFence(in: source) ?? tab(in: source) ?? strangeBlank(in: source)
-            ?? explained(FaultLine(source, place), in: source)
-            ?? .syntax(problem, context: context, at: SourceRange(at: place))
+            ?? explained(FaultLine(source, position), in: source)
+            ?? .syntax(problem, context: context, at: SourceRange(at: position))
     }
 
     /// A line before or after a code block in Markdown, which was copied with the code.
     private func markdownFence(in source: SourceText) -> SyntaxProblem? {
-        let line = FaultLine(source, place)
+        let line = FaultLine(source, position)
         // Tildes are valid text in YAML, so the error is reported for the line below them.
         let first = line.above(in: source).flatMap { $0.above(in: source) == nil ? $0 : nil }
         let lines = [line, start.map { FaultLine(source, $0) }, first].compactMap(\.self)
@@ -28,16 +28,16 @@ struct ParserFault {
     }
 
     private func tab(in source: SourceText) -> SyntaxProblem? {
-        let line = FaultLine(source, place)
+        let line = FaultLine(source, position)
         if let tab = line.indentation.firstIndex(of: "\t") {
-            return .tab(at: SourceRange(line: place.line, column: tab + 1))
+            return .tab(at: SourceRange(line: position.line, column: tab + 1))
         }
-        return line.character == "\t" ? .strayTab(at: SourceRange(at: place)) : nil
+        return line.character == "\t" ? .strayTab(at: SourceRange(at: position)) : nil
     }
 
     /// A whitespace character that YAML treats as a letter, as web pages and word processors use it.
     private func strangeBlank(in source: SourceText) -> SyntaxProblem? {
-        let line = FaultLine(source, place)
+        let line = FaultLine(source, position)
         for line in [line, line.above(in: source)] {
             guard let line, let index = line.strangeBlank else { continue }
             return .strangeBlank(line.text[index], at: SourceRange(line: line.number, column: index + 1))
@@ -46,7 +46,7 @@ struct ParserFault {
     }
 
     private func explained(_ line: FaultLine, in source: SourceText) -> SyntaxProblem? {
-        let start = start ?? place
+        let start = start ?? position
         switch problem {
         case "could not find expected ':'": return .missingColon(FaultLine(source, start))
         case "mapping values are not allowed in this context": return strayColon(line, in: source)
@@ -58,14 +58,14 @@ struct ParserFault {
             return context?.contains("quoted") == true ? .openQuote(FaultLine(source, start)) : nil
         case "did not find expected ',' or ']'", "did not find expected ',' or '}'":
             return line.expressionAtBrace.map { .unquotedExpression($0) }
-                ?? .openBracket(FaultLine(source, start), place)
+                ?? .openBracket(FaultLine(source, start), position)
         case "did not find expected node content":
             let isBehindOpen = line.isLast(in: source) || line.startsItem
-            return isBehindOpen ? openBracket(in: source) ?? .missingValue(at: place) : .missingValue(at: place)
-        case "block sequence entries are not allowed in this context": return .listOnKeyLine(at: place)
+            return isBehindOpen ? openBracket(in: source) ?? .missingValue(at: position) : .missingValue(at: position)
+        case "block sequence entries are not allowed in this context": return .listOnKeyLine(at: position)
         case "found unknown escape character": return .unknownEscape(line)
         case "did not find expected alphabetic or numeric character": return .bareSign(FaultLine(source, start))
-        case "found character that cannot start any token": return line.character.map { .badStart($0, at: place) }
+        case "found character that cannot start any token": return line.character.map { .badStart($0, at: position) }
         case "did not find expected comment or line break": return .behindIndicator(line)
         case "did not find expected <document start>": return .behindDocument(line)
         default: return nil
@@ -73,7 +73,7 @@ struct ParserFault {
     }
 
     private func openBracket(in source: SourceText) -> SyntaxProblem? {
-        bracket.map { .openBracket(FaultLine(source, $0), place) }
+        bracket.map { .openBracket(FaultLine(source, $0), position) }
     }
 
     private func strayColon(_ line: FaultLine, in source: SourceText) -> SyntaxProblem? {
@@ -97,10 +97,10 @@ struct FaultLine {
     /// The position, counted from 0; never after the end of the line.
     let index: Int
 
-    init(_ source: SourceText, _ place: SourcePosition) {
-        number = place.line
-        text = source.line(place.line).map { Array($0.unicodeScalars) } ?? []
-        index = min(max(place.column - 1, 0), text.count)
+    init(_ source: SourceText, _ position: SourcePosition) {
+        number = position.line
+        text = source.line(position.line).map { Array($0.unicodeScalars) } ?? []
+        index = min(max(position.column - 1, 0), text.count)
     }
 
     var character: Unicode.Scalar? { index < text.count ? text[index] : nil }
@@ -327,15 +327,15 @@ extension SyntaxProblem {
             help: "write \(quoted)", replacement: quoted)
     }
 
-    static func missingValue(at place: SourcePosition) -> SyntaxProblem {
+    static func missingValue(at position: SourcePosition) -> SyntaxProblem {
         SyntaxProblem(
-            .syntax, at: SourceRange(at: place), "a value is missing before this",
+            .syntax, at: SourceRange(at: position), "a value is missing before this",
             help: "remove the comma, or write \"\" for an empty string")
     }
 
-    static func listOnKeyLine(at place: SourcePosition) -> SyntaxProblem {
+    static func listOnKeyLine(at position: SourcePosition) -> SyntaxProblem {
         SyntaxProblem(
-            .syntax, at: SourceRange(at: place), "a list cannot start here",
+            .syntax, at: SourceRange(at: position), "a list cannot start here",
             help: "start each item on its own line, or write the list in brackets: [a, b]")
     }
 
@@ -356,9 +356,10 @@ extension SyntaxProblem {
             help: "put it in quotes if the sign is meant: \"\(sign)\"")
     }
 
-    static func badStart(_ character: Unicode.Scalar, at place: SourcePosition) -> SyntaxProblem {
+    static func badStart(_ character: Unicode.Scalar, at position: SourcePosition) -> SyntaxProblem {
         SyntaxProblem(
-            .syntax, at: SourceRange(at: place), "a value cannot start with \"\(character)\"", help: "put it in quotes")
+            .syntax, at: SourceRange(at: position), "a value cannot start with \"\(character)\"",
+            help: "put it in quotes")
     }
 
     static func behindIndicator(_ line: FaultLine) -> SyntaxProblem {

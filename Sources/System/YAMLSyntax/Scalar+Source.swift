@@ -25,20 +25,20 @@ private struct RawWalk {
     let style: Scalar.Style
     var rawIndex = 0
     var textIndex = 0
-    var place: SourcePosition
+    var position: SourcePosition
 
     init(raw: String, scalar: Scalar) {
         self.raw = Array(raw.unicodeScalars)
         text = Array(scalar.text.unicodeScalars)
         style = scalar.style
-        place = scalar.start
+        position = scalar.start
         skipOpening()
     }
 
     mutating func position(ofOffset offset: Int) -> SourcePosition {
         while textIndex < min(offset, text.count) { step() }
         skipToMatch()
-        return place
+        return position
     }
 
     /// Skips the opening quote, or the header line of a block scalar.
@@ -100,10 +100,10 @@ private struct RawWalk {
     private mutating func advance() {
         guard rawIndex < raw.count else { return }
         if raw[rawIndex] == "\n" {
-            place.line += 1
-            place.column = 1
+            position.line += 1
+            position.column = 1
         } else {
-            place.column += 1
+            position.column += 1
         }
         rawIndex += 1
     }
@@ -163,24 +163,24 @@ struct RawText {
     private static func withoutProperties(
         _ raw: Substring.UnicodeScalarView, from start: SourcePosition
     ) -> (start: SourcePosition, raw: String?) {
-        var place = start
+        var position = start
         var index = raw.startIndex
         var isProperty = true
         while index < raw.endIndex, isProperty {
             isProperty = raw[index] == "!" || raw[index] == "&"
-            while isProperty, index < raw.endIndex, !isBlank(raw[index]) { advance(&index, &place, in: raw) }
-            while index < raw.endIndex, isBlank(raw[index]) { advance(&index, &place, in: raw) }
+            while isProperty, index < raw.endIndex, !isBlank(raw[index]) { advance(&index, &position, in: raw) }
+            while index < raw.endIndex, isBlank(raw[index]) { advance(&index, &position, in: raw) }
         }
-        return (place, String(raw[index...]))
+        return (position, String(raw[index...]))
     }
 
     private static func advance(
-        _ index: inout String.Index, _ place: inout SourcePosition, in raw: Substring.UnicodeScalarView
+        _ index: inout String.Index, _ position: inout SourcePosition, in raw: Substring.UnicodeScalarView
     ) {
-        place =
+        position =
             raw[index] == "\n"
-            ? SourcePosition(line: place.line + 1, column: 1)
-            : SourcePosition(line: place.line, column: place.column + 1)
+            ? SourcePosition(line: position.line + 1, column: 1)
+            : SourcePosition(line: position.line, column: position.column + 1)
         index = raw.index(after: index)
     }
 

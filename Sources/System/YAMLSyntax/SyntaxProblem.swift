@@ -34,8 +34,8 @@ package struct SyntaxProblem: Sendable, Hashable {
 // Messages about a file.
 
 extension SyntaxProblem {
-    static func limitExceeded(_ limit: String, at place: SourcePosition) -> SyntaxProblem {
-        SyntaxProblem(.limit, at: SourceRange(line: place.line, column: place.column), limit)
+    static func limitExceeded(_ limit: String, at position: SourcePosition) -> SyntaxProblem {
+        SyntaxProblem(.limit, at: SourceRange(line: position.line, column: position.column), limit)
     }
 
     static func fileTooLarge(_ limit: Int) -> SyntaxProblem {
@@ -50,15 +50,16 @@ extension SyntaxProblem {
         SyntaxProblem(.syntax, at: range, "this is not YAML")
     }
 
-    static func secondDocument(at place: SourcePosition) -> SyntaxProblem {
+    static func secondDocument(at position: SourcePosition) -> SyntaxProblem {
         SyntaxProblem(
-            .severalDocuments, at: SourceRange(line: place.line, column: place.column, length: 3),
+            .severalDocuments, at: SourceRange(line: position.line, column: position.column, length: 3),
             "a second document starts here", help: "put it into its own file")
     }
 
-    static func directive(at place: SourcePosition) -> SyntaxProblem {
+    static func directive(at position: SourcePosition) -> SyntaxProblem {
         SyntaxProblem(
-            .directive, at: SourceRange(line: place.line, column: place.column), "YAML directives are not allowed",
+            .directive, at: SourceRange(line: position.line, column: position.column),
+            "YAML directives are not allowed",
             help: "remove the lines that start with %")
     }
 
@@ -91,8 +92,8 @@ extension SyntaxProblem {
 
     static func keyNotText(at range: SourceRange) -> SyntaxProblem {
         let isOneLine = range.start.line == range.end.line
-        let place = isOneLine ? range : SourceRange(line: range.start.line, column: range.start.column)
-        return SyntaxProblem(.keyNotText, at: place, "a key must be a string", help: "write the key as plain text")
+        let position = isOneLine ? range : SourceRange(line: range.start.line, column: range.start.column)
+        return SyntaxProblem(.keyNotText, at: position, "a key must be a string", help: "write the key as plain text")
     }
 
     static func badAlias(_ name: String, isOpen: Bool, at range: SourceRange) -> SyntaxProblem {

@@ -17,7 +17,7 @@ enum TextCheck {
         let bytes: [UInt8]
         let isConverted: Bool
         var offset = 0
-        var place = SourcePosition.start
+        var position = SourcePosition.start
 
         init(bytes: [UInt8], isConverted: Bool) {
             self.bytes = bytes
@@ -30,10 +30,10 @@ enum TextCheck {
             switch byte {
             case 0x20...0x7E, 0x09:
                 offset += 1
-                place.column += 1
+                position.column += 1
             case 0x0A:
                 offset += 1
-                place = SourcePosition(line: place.line + 1, column: 1)
+                position = SourcePosition(line: position.line + 1, column: 1)
             case 0x0D where offset + 1 < bytes.count && bytes[offset + 1] == 0x0A:
                 offset += 1
             case 0x80...: return stepWide()
@@ -53,7 +53,7 @@ enum TextCheck {
             default: break
             }
             offset += length
-            place.column += 1
+            position.column += 1
             return nil
         }
 
@@ -78,12 +78,12 @@ enum TextCheck {
         }
 
         private func forbidden(_ point: UInt32) -> SyntaxProblem {
-            let place = isConverted ? "in the text" : "at byte \(offset)"
+            let position = isConverted ? "in the text" : "at byte \(offset)"
             return SyntaxProblem(
-                .forbiddenCharacter, at: here, "\(Self.name(of: point)) \(place)", help: Self.help(for: point))
+                .forbiddenCharacter, at: here, "\(Self.name(of: point)) \(position)", help: Self.help(for: point))
         }
 
-        private var here: SourceRange { SourceRange(line: place.line, column: place.column) }
+        private var here: SourceRange { SourceRange(line: position.line, column: position.column) }
 
         private static func name(of point: UInt32) -> String {
             switch point {

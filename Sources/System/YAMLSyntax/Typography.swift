@@ -9,8 +9,8 @@ enum Typography {
             let last = SourcePosition(line: range.end.line, column: range.end.column - 1)
             return .blankInValue(blank, at: SourceRange(last, range.end))
         }
-        let place = range.start.line == range.end.line ? range : SourceRange(at: range.start)
-        return inner(of: text).map { .quotesAround($0, text, at: place) }
+        let position = range.start.line == range.end.line ? range : SourceRange(at: range.start)
+        return inner(of: text).map { .quotesAround($0, text, at: position) }
     }
 
     /// A plain key with such characters, and the intended one.

@@ -27,17 +27,18 @@ package enum YAMLFile {
         fileprivate init(_ status: stat) {
             size = Int(status.st_size)
             inode = UInt64(status.st_ino)
-            (seconds, nanoseconds) = (status.st_mtim.tv_sec, status.st_mtim.tv_nsec)
+            seconds = status.st_mtim.tv_sec
+            nanoseconds = status.st_mtim.tv_nsec
         }
     }
 
     /// Reads `count` bytes from a place in a regular file, or fewer at its end.
-    package static func readPiece(_ path: String, at place: Int, count: Int) throws(UnreadableFile) -> Piece {
+    package static func readPiece(_ path: String, at position: Int, count: Int) throws(UnreadableFile) -> Piece {
         let descriptor = try open(path)
         defer { close(descriptor) }
         let status = try status(of: descriptor)
         try refuse(status, limit: .max)
-        guard lseek(descriptor, off_t(place), SEEK_SET) >= 0 else { throw .lastError() }
+        guard lseek(descriptor, off_t(position), SEEK_SET) >= 0 else { throw .lastError() }
         return Piece(bytes: try read(descriptor: descriptor, limit: .max, count: count), version: Version(status))
     }
 

@@ -78,7 +78,8 @@ struct DamagedFilesOnClusters {
                 let place = page + 16 + index * 16
                 var element = Array(torn[place..<(place + 16)])
                 let position = Int(element[4]) + Int(element[5]) << 8 + 16
-                (element[4], element[5]) = (UInt8(position & 255), UInt8(position >> 8))
+                element[4] = UInt8(position & 255)
+                element[5] = UInt8(position >> 8)
                 torn.replaceSubrange((place - 16)..<place, with: element)
             }
             torn[page + 10] -= 1

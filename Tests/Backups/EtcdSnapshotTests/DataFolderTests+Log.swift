@@ -17,7 +17,8 @@ private struct RealLog {
 
     init(_ data: String) throws {
         let names = try FileManager.default.contentsOfDirectory(atPath: data + "/member/wal")
-        (self.data, file) = (data, data + "/member/wal/" + (try #require(names.first { $0.hasSuffix(".wal") })))
+        self.data = data
+        file = data + "/member/wal/" + (try #require(names.first { $0.hasSuffix(".wal") }))
         let log = try RaftLogFile(file)
         var records: [(place: Int, kind: LogRecord.Kind, checksum: UInt64)] = []
         var place = 0
@@ -26,7 +27,8 @@ private struct RealLog {
             records.append((place, record.kind, record.checksum))
             place = frame.next
         }
-        (self.records, bytes) = (records, Array(try Data(contentsOf: URL(filePath: file)).prefix(place)))
+        self.records = records
+        bytes = Array(try Data(contentsOf: URL(filePath: file)).prefix(place))
     }
 
     /// The places of the entries.
@@ -200,7 +202,8 @@ extension DataFoldersOnClusters {
                 _ = try await client.authEnable()
                 return old
             }
-            (login.username, login.password) = ("app", "password")
+            login.username = "app"
+            login.password = "password"
             try await withEtcdClient(login) { client in
                 let inner = Txn(then: [.txn(Txn(then: [.delete(isPermitted ? "app/key" : "secret")]))])
                 _ = try? await client.txn(Txn(then: [.put("app/new", "x"), .txn(inner)]))

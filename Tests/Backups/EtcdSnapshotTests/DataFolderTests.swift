@@ -154,7 +154,8 @@ struct DataFoldersOnClusters {
     /// Changes while authentication is on, some of them by a user that may not make them.
     private static func changeUsersWithLogin(_ configuration: EtcdConfiguration) async throws {
         var login = configuration
-        (login.username, login.password) = ("root", "old")
+        login.username = "root"
+        login.password = "old"
         try await withEtcdClient(login) { client in
             _ = try? await client.userDelete("root")
             _ = try? await client.roleDelete("root")
@@ -162,7 +163,8 @@ struct DataFoldersOnClusters {
             _ = try await client.userGrantRole("bob", role: "b")
             _ = try await client.put(PutRequest(key: "k/1", value: "by root"))
         }
-        (login.username, login.password) = ("alice", "first")
+        login.username = "alice"
+        login.password = "first"
         try await withEtcdClient(login) { client in
             _ = try? await client.userDelete("bob")
             _ = try? await client.put(PutRequest(key: "k/1", value: "denied"))
@@ -199,7 +201,8 @@ struct DataFoldersOnClusters {
         return try await withEtcdCluster(options) { cluster in
             var answers: [String] = []
             var login = cluster.clientConfiguration
-            (login.username, login.password) = ("root", "old")
+            login.username = "root"
+            login.password = "old"
             try await withEtcdClient(login) { client in
                 for user in try await client.userList().users {
                     answers.append("\(user) has \(try await client.userGet(user).roles)")
@@ -211,7 +214,8 @@ struct DataFoldersOnClusters {
             // Up to 3.4, the newest passwords are not in the log.
             guard release.version >= "3.5" else { return answers }
             for (name, password) in [("alice", "first"), ("alice", "wrong"), ("moved", "old"), ("moved", "new")] {
-                (login.username, login.password) = (name, password)
+                login.username = name
+                login.password = password
                 try await withEtcdClient(login) { client in
                     let isAllowed = (try? await client.get(GetRequest(key: "k/"))) != nil
                     let isKnown = (try? await client.authenticate(name: name, password: password)) != nil

@@ -65,9 +65,9 @@ struct HostileNumberTests {
         var request = RestoreRequest()
         request.initialCluster = "m1=http://127.0.0.1:2380"
         request.options.skipsHashCheck = true
-        for rise in [RestoreRequest.Rise.automatic, .by(0), .by(number)] {
-            request.data = folder.file("restored \(rise)")
-            request.rise = rise
+        for bump in [RestoreRequest.Bump.automatic, .by(0), .by(number)] {
+            request.data = folder.file("restored \(bump)")
+            request.bump = bump
             _ = try? database.restore(request)
         }
     }

@@ -176,7 +176,8 @@ struct RestoreRequestsOnClusters {
 
     private func request(_ name: String? = nil, _ change: (inout RestoreRequest) -> Void = { _ in }) -> RestoreRequest {
         var request = RestoreRequest()
-        (request.name, request.data) = (name, folder.file("data-\(UInt32.random(in: 0 ... .max))"))
+        request.name = name
+        request.data = folder.file("data-\(UInt32.random(in: 0 ... .max))")
         change(&request)
         return request
     }
@@ -194,7 +195,11 @@ struct RestoreRequestsOnClusters {
     func severalHosts() async throws {
         let file = try await Self.snapshot()
         func restore(_ name: String) throws -> RestoredData {
-            try file.database.restore(request(name) { ($0.initialCluster, $0.rise) = (Self.three, .by(0)) })
+            try file.database.restore(
+                request(name) {
+                    $0.initialCluster = Self.three
+                    $0.bump = .by(0)
+                })
         }
         let tokens = Set(try ["m1", "m2", "m3"].map { try restore($0).cluster.token })
         #expect(tokens.count == 1 && tokens != ["etcd-cluster"])
@@ -209,31 +214,47 @@ struct RestoreRequestsOnClusters {
         let file = try await withEtcdCluster(.one) { cluster in
             try await withEtcdClient(cluster.clientConfiguration) { try await SnapshotFile(of: $0) }
         }
-        let first = try file.database.restore(request { $0.rise = .automatic })
-        let second = try file.database.restore(request { $0.rise = .automatic })
+        let first = try file.database.restore(request { $0.bump = .automatic })
+        let second = try file.database.restore(request { $0.bump = .automatic })
         #expect((4_000_000_000_000..<100_000_000_000_000).contains(first.revision) && second.revision > first.revision)
         // The same for the data of a cluster that was restored a moment ago.
-        let restored = request { $0.rise = .automatic }
+        let restored = request { $0.bump = .automatic }
         _ = try file.database.restore(restored)
         let young = try EtcdDatabase(path: try #require(restored.data))
-        let later = try (0..<2).map { _ in try young.restore(request { $0.rise = .automatic }).revision }
+        let later = try (0..<2).map { _ in try young.restore(request { $0.bump = .automatic }).revision }
         #expect(later[0] > second.revision && later[1] > later[0])
         // A token in microseconds keeps its revision, and neither that data nor an older backup of its cluster goes back.
-        let bumped = request { ($0.rise, $0.token) = (.automatic, "restored-1750000000000000") }
+        let bumped = request {
+            $0.bump = .automatic
+            $0.token = "restored-1750000000000000"
+        }
         let old = try file.database.restore(bumped).revision
         #expect(old == 1_750_000_000_000_000)
         #expect(
-            try EtcdDatabase(path: try #require(bumped.data)).restore(request { $0.rise = .automatic }).revision > old)
-        #expect(try file.database.restore(request { ($0.rise, $0.seenRevision) = (.automatic, old) }).revision > old)
+            try EtcdDatabase(path: try #require(bumped.data)).restore(request { $0.bump = .automatic }).revision > old)
+        #expect(
+            try file.database.restore(
+                request {
+                    $0.bump = .automatic
+                    $0.seenRevision = old
+                }
+            ).revision > old)
         // One of several members cannot choose it alone.
         let error = #expect(throws: SnapshotError.self) {
             try file.database.restore(
-                request("m1") { ($0.initialCluster, $0.rise) = (Self.three, .automatic) })
+                request("m1") {
+                    $0.initialCluster = Self.three
+                    $0.bump = .automatic
+                })
         }
         let token = try #require(error?.advice.split(separator: " ").first { $0.hasPrefix("restored-") })
         let revisions = try ["m1", "m2"].map { name in
             try file.database.restore(
-                request(name) { ($0.initialCluster, $0.rise, $0.token) = (Self.three, .automatic, String(token)) }
+                request(name) {
+                    $0.initialCluster = Self.three
+                    $0.bump = .automatic
+                    $0.token = String(token)
+                }
             ).revision
         }
         #expect(revisions[0] == revisions[1] && revisions[0] > second.revision)
@@ -248,7 +269,7 @@ struct RestoreRequestsOnClusters {
             return file
         }
         #expect(try file.database.restore(request()).options.bumpRevision > 1_000_000_000)
-        #expect(try file.database.restore(request { $0.rise = .by(0) }).options.bumpRevision == 0)
+        #expect(try file.database.restore(request { $0.bump = .by(0) }).options.bumpRevision == 0)
     }
 
     @Test("A new file system with lost+found is an empty folder, whose owner gets the files", .needsRoot)

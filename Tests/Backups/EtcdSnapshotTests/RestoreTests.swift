@@ -84,7 +84,8 @@ struct RestoresOnClusters {
 
         private init(_ client: EtcdClient) async throws {
             let all = try await client.get(GetRequest(.all))
-            (keys, revision) = (all.keyValues, all.header.revision)
+            keys = all.keyValues
+            revision = all.header.revision
             hash = try await client.hashKV(of: client.endpoints[0], revision: revision).hash
             file = try await SnapshotFile(of: client)
         }

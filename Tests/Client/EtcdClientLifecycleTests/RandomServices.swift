@@ -121,10 +121,10 @@ private struct Fleet {
     }
 
     private mutating func stopMember(for time: Duration) async throws {
-        let patience = Duration.milliseconds(random.number(0...500))
+        let timeout = Duration.milliseconds(random.number(0...500))
         try await restarting { fleet in
             let member = fleet.cluster.members[0]
-            await member.terminate(within: patience)
+            await member.terminate(within: timeout)
             fleet.cutOffServices()
             try await Task.sleep(for: time)
             try await member.start()

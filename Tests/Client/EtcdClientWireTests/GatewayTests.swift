@@ -31,8 +31,11 @@ struct GatewayTests {
         }
         try await withGateway { transport in
             var request = Etcdserverpb_RangeRequest()
-            (request.key, request.rangeEnd) = (Data([0xff, 0]), Data("b".utf8))
-            (request.limit, request.sortOrder, request.keysOnly) = (5, .descend, true)
+            request.key = Data([0xff, 0])
+            request.rangeEnd = Data("b".utf8)
+            request.limit = 5
+            request.sortOrder = .descend
+            request.keysOnly = true
             var call = RPCCall.to(server.url)
             call.metadata = [("token", "t"), ("hasleader", "true"), ("x-mine", "1"), ("content-length", "99")]
             let answer = try await transport.unary(Methods.range, request, call)
@@ -266,7 +269,7 @@ struct AnsweringServersTests {
         "What ends on this side before anything was sent tells nothing of the server",
         arguments: [.cancelled, .closed, .invalidRequest, .resources, .tlsFile] as [HTTPError.Code])
     func ownEnds(code: HTTPError.Code) {
-        let servers = AnsweringServers(patience: .seconds(5))
+        let servers = AnsweringServers(timeout: .seconds(5))
         let failure = HTTPError(code, "", sent: .nothing)
         servers.note(Self.server, failure)
         #expect(!servers.contains(Self.server))
@@ -280,7 +283,7 @@ struct AnsweringServersTests {
         arguments: [.cancelled, .deadlineExceeded, .unreachable, .tls, .tlsCut, .connectionLost, .silent]
             as [HTTPError.Code])
     func failures(code: HTTPError.Code) {
-        let servers = AnsweringServers(patience: .seconds(5))
+        let servers = AnsweringServers(timeout: .seconds(5))
         servers.note(Self.server)
         servers.note(Self.server, HTTPError(code, "", sent: .unknown))
         #expect(!servers.contains(Self.server))
@@ -290,7 +293,7 @@ struct AnsweringServersTests {
         "Whatever a server says shows that it answers",
         arguments: [.malformed, .tooLarge, .noAnswer] as [HTTPError.Code])
     func strangeAnswers(code: HTTPError.Code) {
-        let servers = AnsweringServers(patience: .seconds(5))
+        let servers = AnsweringServers(timeout: .seconds(5))
         servers.note(Self.server, HTTPError(code, "", sent: .unknown))
         #expect(servers.contains(Self.server))
     }

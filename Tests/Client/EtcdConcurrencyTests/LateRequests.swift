@@ -55,7 +55,8 @@ extension OnClusters {
         private func withMutex(_ body: (EtcdMutex, SlowNetwork, EtcdClient) async throws -> Void) async throws {
             var configuration = EtcdConfiguration(url: try TestCluster.current.endpoints[0])
             // The session waits so long for its first renewal, which this network never brings.
-            (configuration.wireFormat, configuration.dialTimeout) = (TestWireFormat.current, .manyHours)
+            configuration.wireFormat = TestWireFormat.current
+            configuration.dialTimeout = .manyHours
             try await withEtcdClient(configuration) { server in
                 let (network, lease) = (SlowNetwork(to: server), try await server.leaseGrant(ttl: 3600).id)
                 try await withEtcdClient(configuration, over: network) { client in

@@ -31,12 +31,15 @@ extension OnClusters {
             let proxy = try FaultProxy(to: url)
             defer { proxy.stop() }
             var configuration = EtcdConfiguration(url: url)
-            (configuration.wireFormat, configuration.dialTimeout) = (TestWireFormat.current, .seconds(120))
+            configuration.wireFormat = TestWireFormat.current
+            configuration.dialTimeout = .seconds(120)
             try await withEtcdClient(configuration) { direct in
                 configuration.endpoints = [proxy.url]
-                (configuration.failsFast, configuration.circuitBreaking) = (failsFast, nil)
+                configuration.failsFast = failsFast
+                configuration.circuitBreaking = nil
                 let renewal = FirstRenewal()
-                (configuration.requestTimeout, configuration.interceptors) = (.manyHours, [renewal])
+                configuration.requestTimeout = .manyHours
+                configuration.interceptors = [renewal]
                 try await withEtcdClient(configuration) { troubled in
                     try await direct.withSession(ttl: 3600) { direct in
                         try await troubled.withSession(ttl: ttl) { troubled in

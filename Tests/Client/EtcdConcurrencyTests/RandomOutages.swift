@@ -93,7 +93,9 @@ private struct Visit: Sendable {
     private let owner: LockOwner
 
     init(_ outage: OnClusters.Outage, _ name: String, _ owner: LockOwner) {
-        (judge, self.name, self.owner) = (outage.direct.client, name, owner)
+        judge = outage.direct.client
+        self.name = name
+        self.owner = owner
     }
 
     func run(_ session: EtcdSession, _ way: Int) async {

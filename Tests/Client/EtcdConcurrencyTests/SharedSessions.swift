@@ -17,7 +17,8 @@ extension OnClusters {
 
         private func configuration(_ url: String) -> EtcdConfiguration {
             var configuration = EtcdConfiguration(endpoints: [url])
-            (configuration.requestTimeout, configuration.wireFormat) = (.seconds(60), TestWireFormat.current)
+            configuration.requestTimeout = .seconds(60)
+            configuration.wireFormat = TestWireFormat.current
             return configuration
         }
 

@@ -89,12 +89,22 @@ extension OnClusters {
             let result: Result<Void, any Error>
             do {
                 try await OnClusters.withClient(
-                    of: release, configure: { ($0.username, $0.password) = ("copier", "copier") }, body)
+                    of: release,
+                    configure: {
+                        $0.username = "copier"
+                        $0.password = "copier"
+                    }, body)
                 result = .success(())
             } catch {
                 result = .failure(error)
             }
-            try await OnClusters.withClient(of: release, configure: { ($0.username, $0.password) = ("root", "root") }) {
+            try await OnClusters.withClient(
+                of: release,
+                configure: {
+                    $0.username = "root"
+                    $0.password = "root"
+                }
+            ) {
                 root in
                 try await root.authDisable()
                 for name in ["root", "copier"] {

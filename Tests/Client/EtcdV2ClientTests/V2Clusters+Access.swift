@@ -75,7 +75,8 @@ extension V2Clusters.Access {
             let options = V2ClientOptions(printRequest: { command in printed.withLock { $0 += "\(command)\n" } })
             func client(_ name: String, _ password: String) throws -> EtcdV2Client {
                 var configuration = EtcdConfiguration(endpoints: cluster.endpoints)
-                (configuration.username, configuration.password) = (name, password)
+                configuration.username = name
+                configuration.password = password
                 return try EtcdV2Client(configuration, options: options)
             }
             let root = try client("root", "r00t-secret")
@@ -128,7 +129,8 @@ extension V2Clusters.Access {
                 "_etcd-client-old._tcp.example.com": [.init("localhost", UInt16(endpoint.port))]
             ])
             var configuration = EtcdConfiguration()
-            (configuration.discoverySRV, configuration.discoverySRVName) = ("example.com", "old")
+            configuration.discoverySRV = "example.com"
+            configuration.discoverySRVName = "old"
             configuration.nameServer = NameServer(address: "127.0.0.1", port: server.port)
             try await withEtcdV2Client(configuration) { client in
                 #expect(client.endpoints.map(\.description) == ["http://localhost:\(endpoint.port)"])

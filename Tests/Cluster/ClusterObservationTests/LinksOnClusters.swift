@@ -23,11 +23,12 @@ struct LinksOnClusters {
     private func withScene(isBroken: Bool, _ body: (inout Scene) async throws -> Void) async throws {
         var options = ClusterOptions.three
         // The leader must outlast the pauses of its followers.
-        (options.proxiesPeers, options.election) = (true, .seconds(10))
+        options.proxiesPeers = true
+        options.election = .seconds(10)
         try await withEtcdCluster(options) { cluster in
             let followers = try await cluster.followers()
             try await withEtcdClient(cluster.clientConfiguration) { client in
-                let view = try await ClusterObserver(client, patience: .seconds(60)).look(votes: true)
+                let view = try await ClusterObserver(client, timeout: .seconds(60)).look(votes: true)
                 if isBroken { try cluster.separate(followers[0], from: followers[1]) }
                 var scene = Scene(cluster: cluster, followers: followers, observer: ClusterObserver(client), view: view)
                 try await body(&scene)
@@ -114,7 +115,7 @@ struct LinksOnClusters {
         try await withScene(isBroken: false) { scene in
             let leader = try #require(scene.view.leader)
             for member in scene.followers { await member.kill() }
-            scene.observer.patience = .milliseconds(500)
+            scene.observer.timeout = .milliseconds(500)
             let unknown = try await scene.measured()
             #expect(unknown.missingLinks.isEmpty)
             #expect(unknown.untestedLinks(without: leader.hexID, required: 2) != nil)

@@ -15,12 +15,16 @@ struct DiagnosisRuleTests {
         var period = ObservedPeriod(ClusterView(id: 9, members: members))
         var counters = MemberCounters()
         for metric in MemberCounters.Metric.allCases { counters[metric] = 0 }
-        (counters[.quota], counters.hasLeader) = (2e9, true)
-        (counters.logSyncs, counters.commits) = (syncs(0, taking: 1), syncs(0, taking: 1))
+        counters[.quota] = 2e9
+        counters.hasLeader = true
+        counters.logSyncs = syncs(0, taking: 1)
+        counters.commits = syncs(0, taking: 1)
         for index in members.indices {
-            (period.members[index].first, period.members[index].last) = (counters, counters)
+            period.members[index].first = counters
+            period.members[index].last = counters
             period.members[index].last?.logSyncs = syncs(16, taking: 2)
-            (period.members[index].pings, period.members[index].reads) = (probes(0.001), probes(0.002))
+            period.members[index].pings = probes(0.001)
+            period.members[index].reads = probes(0.002)
             period.members[index].arguments = ["etcd", "--name", "m"]
         }
         return period
@@ -64,7 +68,9 @@ struct DiagnosisRuleTests {
         let plant: @Sendable (inout ObservedPeriod) -> Void
 
         init(_ name: String, _ expected: [String], _ plant: @escaping @Sendable (inout ObservedPeriod) -> Void) {
-            (testDescription, self.expected, self.plant) = (name, expected, plant)
+            testDescription = name
+            self.expected = expected
+            self.plant = plant
         }
     }
 
@@ -100,7 +106,8 @@ struct DiagnosisRuleTests {
         },
         Case("this host is far", []) { period in
             for index in 0..<3 {
-                (period.members[index].pings, period.members[index].reads) = (probes(0.2), probes(0.202))
+                period.members[index].pings = probes(0.2)
+                period.members[index].reads = probes(0.202)
             }
         },
         Case("a defragmentation explains a slow member", ["maintenance m2"]) { period in
@@ -128,7 +135,8 @@ struct DiagnosisRuleTests {
             period.members[2].reads = probes(0.1)
         },
         Case("no link between followers", ["no-link m2 m3"]) { period in
-            (period.members[1].view.missingLinks, period.members[2].view.missingLinks) = ([3], [2])
+            period.members[1].view.missingLinks = [3]
+            period.members[2].view.missingLinks = [2]
         },
         Case("cut off from the leader", ["no-link m3"]) { period in
             period.members[2].reads = probes(1, areAnswered: false)

@@ -32,7 +32,8 @@ struct RandomLogTests {
 
     private static func written(_ time: Date, _ format: String, hours: Int) -> String {
         let formatter = DateFormatter()
-        (formatter.locale, formatter.dateFormat) = (Locale(identifier: "en_US_POSIX"), format)
+        formatter.locale = Locale(identifier: "en_US_POSIX")
+        formatter.dateFormat = format
         formatter.timeZone = TimeZone(secondsFromGMT: hours * 3600)
         return formatter.string(from: time)
     }

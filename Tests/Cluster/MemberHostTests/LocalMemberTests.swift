@@ -106,7 +106,12 @@ struct LocalMemberTests {
         let existing = "--initial-cluster-state existing"
         let cases: [(Finding?, Cause?)] = [
             (try Self.finding(log: own) { $0.process = other }, .memberDown),
-            (try Self.finding(log: own) { ($0.process, $0.isStopped) = (other, true) }, .paused),
+            (
+                try Self.finding(log: own) {
+                    $0.process = other
+                    $0.isStopped = true
+                }, .paused
+            ),
             (try Self.finding(log: nil, listed: "founder"), .notRunning),
             (try Self.finding(log: own) { $0.foreignListener = "http://10.9.9.9:2380" }, .addressChanged),
             (try Self.finding(log: own), .notRunning),
@@ -139,7 +144,8 @@ struct LocalMemberTests {
     )
     func otherCluster(listed: String?, revision: Int64?, isMoved: Bool) throws {
         let finding = try Self.finding(log: LogOwner(member: 3, cluster: 8), listed: listed) { member in
-            (member.knownMembers, member.stored) = (1, revision.map { (Int($0) - 1, $0) })
+            member.knownMembers = 1
+            member.stored = revision.map { (Int($0) - 1, $0) }
         }
         #expect(finding?.cause == .ownCluster && finding?.now.contains("aside") == isMoved)
     }
@@ -176,7 +182,8 @@ struct LocalMemberTests {
         damaged.evidence = LogEvidence(first: time, last: time, count: 1, line: "panic", isOver: false)
         for (hasQuorum, age, isMoved) in [(true, -1, true), (false, -1, false), (true, 60, false)] {
             let finding = try Self.finding(log: LogOwner(member: 3, cluster: 9), hasQuorum: hasQuorum) {
-                ($0.logged, $0.written) = ([damaged], time.adding(.seconds(age)))
+                $0.logged = [damaged]
+                $0.written = time.adding(.seconds(age))
             }
             #expect(finding?.cause == .damaged && finding?.now.contains("aside") == isMoved)
         }

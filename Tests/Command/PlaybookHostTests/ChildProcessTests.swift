@@ -14,7 +14,8 @@ struct ChildProcessTests {
                 self == .collected
                 ? ChildLaunch(collecting: "sh", ["-c", script], environment: environment)
                 : ChildLaunch("sh", ["-c", script], environment: environment)
-            (launch.output, launch.isIndependent) = (.pipe, self == .independent)
+            launch.output = .pipe
+            launch.isIndependent = self == .independent
             return launch
         }
     }

@@ -7,19 +7,30 @@ import Testing
     @Test("Every flag survives merging and the journal, and is printed")
     func roundTrip() {
         var flags = ConnectionFlags()
-        (flags.endpoints, flags.forward, flags.statefulSet) = (["a:1", "b:2"], ["ssh", "{local}"], "shop/etcd")
-        (flags.discoverySRV, flags.discoverySRVName, flags.serverName) = ("etcd.test", "main", "etcd")
-        (flags.trustedCAFile, flags.certFile, flags.keyFile) = ("/no/ca", "/no/cert", "/no/key")
-        (flags.clusterFile, flags.context, flags.contextIsFixed) = ("/no/file", "prod", true)
-        (flags.user, flags.insecureSkipTLSVerify) = ("root", true)
-        (flags.commandTimeout, flags.dialTimeout) = ("30s", "500ms")
+        flags.endpoints = ["a:1", "b:2"]
+        flags.forward = ["ssh", "{local}"]
+        flags.statefulSet = "shop/etcd"
+        flags.discoverySRV = "etcd.test"
+        flags.discoverySRVName = "main"
+        flags.serverName = "etcd"
+        flags.trustedCAFile = "/no/ca"
+        flags.certFile = "/no/cert"
+        flags.keyFile = "/no/key"
+        flags.clusterFile = "/no/file"
+        flags.context = "prod"
+        flags.contextIsFixed = true
+        flags.user = "root"
+        flags.insecureSkipTLSVerify = true
+        flags.commandTimeout = "30s"
+        flags.dialTimeout = "500ms"
         let fields = Mirror(reflecting: flags).children
         #expect(fields.filter { "\($0.value)" == "nil" }.map(\.label) == ["variables"], "set a new flag above")
 
         var request = ConnectionRequest()
         request.flags = ConnectionSettings().over(flags.settings)
         request.flags.login = .user("root", password: .reference(.environment("PASSWORD")))
-        (request.clusterFile, request.context) = ("/no/file", ContextChoice("prod", isFixed: true))
+        request.clusterFile = "/no/file"
+        request.context = ContextChoice("prod", isFixed: true)
         #expect(ConnectionFlags(request) == flags)
         // `variables` and `contextIsFixed` are no flags.
         #expect(flags.printed.count == fields.count - 2)

@@ -24,7 +24,8 @@ import YAMLSyntax
         arguments: ["prod/shop/etcd": true, "shop/etcd": true, "prod/shop/other": false, "mail/etcd": false])
     func inherited(pods: String, isKept: Bool) {
         var (context, flags) = (ConnectionSettings(), ConnectionSettings())
-        (context.statefulSet, context.forward) = (StatefulSetName("shop/etcd"), ["oc", "{local}"])
+        context.statefulSet = StatefulSetName("shop/etcd")
+        context.forward = ["oc", "{local}"]
         flags.statefulSet = StatefulSetName(pods)
         #expect(flags.over(context).forward == (isKept ? context.forward : nil))
     }

@@ -62,9 +62,9 @@ struct SickMembersOnClusters {
     private static func trial(_ way: Way, _ fault: Fault) async throws {
         var random = SeededGenerator(seed: seed &* 16 &+ UInt64(way.rawValue * 4 + fault.rawValue))
         var options = ClusterOptions.threeElecting
-        (options.proxiesPeers, options.election, options.heartbeat) = (
-            fault == .cutOff, .seconds(1), .milliseconds(100)
-        )
+        options.proxiesPeers = fault == .cutOff
+        options.election = .seconds(1)
+        options.heartbeat = .milliseconds(100)
         try await withEtcdCluster(options) { cluster in
             // A leader whose disk hangs may stall all members.
             let sick =

@@ -5,7 +5,8 @@ import Testing
 @Suite struct BriefTextTests {
     private func style(_ typed: String = "do get") -> ReportStyle {
         var style = ReportStyle()
-        (style.isBrief, style.invocation) = (true, Invocation(typed.split(separator: " ").map(String.init)))
+        style.isBrief = true
+        style.invocation = Invocation(typed.split(separator: " ").map(String.init))
         style.invocation.isSingleStep = true
         return style
     }

@@ -49,9 +49,11 @@ import Testing
     func continuedGroup() {
         func page(_ group: StepRecord.Status, next: StepRecord.Status) -> String {
             var failed = SampleRecords.step(2, "Inside", "assert", .failed)
-            (failed.parent, failed.section) = (1, .block)
+            failed.parent = 1
+            failed.section = .block
             var always = SampleRecords.step(3, "Always", "put", .succeeded)
-            (always.parent, always.section) = (1, .always)
+            always.parent = 1
+            always.section = .always
             let whole = SampleRecords.step(1, "Group", StepRecord.groupAction, group)
             return HTMLReport.render(
                 SampleRecords.run([whole, failed, always, SampleRecords.step(4, "Next", "put", next)]))
@@ -64,7 +66,8 @@ import Testing
     @Test("The page says who started the run and where, and shows leader, quorum and quotas")
     func originAndMembers() {
         var record = record
-        (record.run.user, record.run.host) = ("alice", "ops-1")
+        record.run.user = "alice"
+        record.run.host = "ops-1"
         record.cluster?.members[0].dbQuota = 43_008_000
         record.cluster?.members[1].dbQuota = -1
         let page = HTMLReport.render(record)

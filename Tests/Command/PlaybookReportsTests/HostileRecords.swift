@@ -42,7 +42,8 @@ enum HostileRecords {
             ], alarms: [text])
         record.quorum = QuorumMargin(voters: 3, available: 2, what: text)
         record.warnings = [text].asNotes
-        (record.run.user, record.run.host) = (text, text)
+        record.run.user = text
+        record.run.host = text
         record.run.actor = text
         record.run.commit = text
         record.diagnostics = [

@@ -18,11 +18,14 @@ import Testing
             keys: 1, items: 1, hash: 1, size: 1, free: 0, sizeAfterRewrite: 1, consistentIndex: 1, isAuthEnabled: true,
             users: 1, roles: 1, leases: 1)
         snapshot.members = [.init(id: "1a", name: text, peerURLs: [text], clientURLs: [], isLearner: true)]
-        (snapshot.alarms, snapshot.notes, snapshot.clusterVersion) = ([text], [text], text)
+        snapshot.alarms = [text]
+        snapshot.notes = [text]
+        snapshot.clusterVersion = text
         let key = KeyText(Array(text.utf8))
         let share = UsageRecord.Share(prefix: key, isRest: false, keys: 1, revisions: 1, live: 1, history: 1)
         var context = ContextRecord(name: text, isCurrent: true)
-        (context.endpoints, context.username) = ([text], text)
+        context.endpoints = [text]
+        context.username = text
         let run = JournalSummary(
             run: text, playbook: text, path: text, cluster: nil, started: Timestamp(milliseconds: 0), ended: nil,
             state: text, changes: 1, resumed: 1)

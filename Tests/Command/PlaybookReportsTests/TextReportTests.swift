@@ -203,7 +203,8 @@ import Testing
         var group = SampleRecords.step(1, "Group", StepRecord.groupAction, .rescued)
         group.notes = ["rescued after: step 2, \"Try\": no such key"]
         var failed = SampleRecords.step(2, "Try", "assert", .failed)
-        (failed.parent, failed.section) = (1, .block)
+        failed.parent = 1
+        failed.section = .block
         failed.error = FailureRecord(kind: "failed", message: "no such key")
         var refused = SampleRecords.step(3, "Remove", "member-remove", .refused)
         refused.guards = [GuardVerdict("removable", .refuses, "m1 is healthy")]

@@ -7,8 +7,8 @@ struct TrailingDigestTests {
     private static let data = Array("abc".utf8)
     /// SHA-256 of `abc`, from FIPS 180.
     private static let digest = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
-    private static let digestBytes: [UInt8] = stride(from: 0, to: 64, by: 2).map { place in
-        UInt8(digest.dropFirst(place).prefix(2), radix: 16) ?? 0
+    private static let digestBytes: [UInt8] = stride(from: 0, to: 64, by: 2).map { store in
+        UInt8(digest.dropFirst(store).prefix(2), radix: 16) ?? 0
     }
 
     @Test("It is found however the stream is cut into pieces", arguments: [1, 2, 3, 4, 31, 32, 33, 34, 35, 100])

@@ -94,7 +94,10 @@ private final class MutingJournal: Journal {
     private let lines: DyingJournal
     private let proxy: FaultProxy
 
-    init(_ lines: DyingJournal, _ proxy: FaultProxy) { (self.lines, self.proxy) = (lines, proxy) }
+    init(_ lines: DyingJournal, _ proxy: FaultProxy) {
+        self.lines = lines
+        self.proxy = proxy
+    }
 
     func write(_ record: JournalRecord, durably: Bool) async throws(FileProblem) {
         try await lines.write(record, durably: durably)

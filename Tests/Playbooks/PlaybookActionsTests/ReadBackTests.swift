@@ -51,7 +51,10 @@ struct ReadBackTests {
             prediction.words == ["update: learner at http://10.0.0.4:2380 → learner at http://h:1, http://h:2"])
         #expect(update.differences(Self.members { $0.peerURLs = ["http://h:1", "http://h:2"] }, prediction) == [])
         #expect(update.differences(Self.members(), prediction).count == 1)
-        let promoted = Self.members { ($0.peerURLs, $0.isLearner) = (["http://h:1", "http://h:2"], false) }
+        let promoted = Self.members {
+            $0.peerURLs = ["http://h:1", "http://h:2"]
+            $0.isLearner = false
+        }
         #expect(
             update.differences(promoted, prediction) == [
                 "m4 (4) is listed as voter at http://h:1, http://h:2; expected learner at http://h:1, http://h:2"
@@ -83,7 +86,8 @@ struct ReadBackTests {
         #expect(refusal?.message == "m4 (4) is 10000 entries behind the leader, more than 5000")
         view.members[1].status?.raftAppliedIndex = 995_000
         #expect(try hasty.predict(view).effects.count == 1)
-        (view.members[1].status, view.members[1].problem) = (nil, "connection refused")
+        view.members[1].status = nil
+        view.members[1].problem = "connection refused"
         let dead = failure { () throws(StepFailure) in _ = try hasty.predict(view) }
         #expect(dead?.message == "m4 (4) does not respond: connection refused")
         #expect(try waiting.predict(view).effects.count == 1)

@@ -40,7 +40,8 @@ struct SnapshotSourceTests {
         let both = [AlarmView(.corrupt, member: 2), AlarmView(.corrupt, member: 3)]
         #expect(try Self.source(Self.view(alarms: both)) == "m1")
         var alone = Self.view(alarms: [AlarmView(.corrupt, member: 2)])
-        (alone.members[0].status, alone.members[2].status) = (nil, nil)
+        alone.members[0].status = nil
+        alone.members[2].status = nil
         #expect(try Self.source(alone) == "m2")
     }
 

@@ -18,7 +18,8 @@ extension OnRealClusters {
             arguments: [false, true])
         func flag(isSet: Bool) async throws {
             var options = ClusterOptions.three
-            (options.etcd, options.extraArguments) = (EtcdRelease.v35.binary, isSet ? [Self.flag] : [])
+            options.etcd = EtcdRelease.v35.binary
+            options.extraArguments = isSet ? [Self.flag] : []
             try await withEtcdCluster(options) { cluster in
                 try await cluster.fill(keys: 70, valueBytes: 500_000, prefix: "kept/")
                 try await cluster.fill(keys: 16, valueBytes: 500_000)

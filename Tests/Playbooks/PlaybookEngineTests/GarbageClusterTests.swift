@@ -17,7 +17,7 @@ struct GarbageClusterTests {
         configuration.requestTimeout = .seconds(2)
         configuration.maxUnaryRetries = 1
         try await withEtcdClient(configuration) { client in
-            let observer = ClusterObserver(client, patience: .seconds(2))
+            let observer = ClusterObserver(client, timeout: .seconds(2))
             do throws(StepFailure) { Self.judge(try await observer.observe(quotas: seed.isMultiple(of: 2))) } catch {
                 #expect(!error.message.isEmpty)
             }

@@ -153,7 +153,8 @@ import YAMLSyntax
         var playbook = Self.playbook
         let steps = Self.steps(7)
         var (outer, inner) = (steps[1], steps[3])
-        (outer.action, inner.action) = (PlaybookStep.groupAction, PlaybookStep.groupAction)
+        outer.action = PlaybookStep.groupAction
+        inner.action = PlaybookStep.groupAction
         inner.group = StepGroup(steps: [steps[4]], rescue: [steps[5]], always: [steps[6]])
         outer.group = StepGroup(steps: [steps[2]], always: [inner])
         playbook.steps = [outer]

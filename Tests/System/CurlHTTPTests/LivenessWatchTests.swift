@@ -6,7 +6,7 @@ import Testing
 struct LivenessWatchTests {
     private let start = ContinuousClock.now
     private let origin = HTTPOrigin(usesTLS: false, host: "a", port: 1)
-    private let rule = HTTPLiveness(quiet: .seconds(8), patience: .seconds(2), path: "/")
+    private let rule = HTTPLiveness(quiet: .seconds(8), timeout: .seconds(2), path: "/")
 
     private func watch() -> LivenessWatch {
         var watch = LivenessWatch(rule)

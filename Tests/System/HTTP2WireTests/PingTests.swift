@@ -37,7 +37,7 @@ extension WireTests {
         }
 
         private static let impatient = HTTP2Configuration(
-            liveness: (quiet: .milliseconds(100), patience: .milliseconds(300)))
+            liveness: (quiet: .milliseconds(100), timeout: .milliseconds(300)))
 
         @Test("A server that says nothing for too long is given up, with its calls and streams")
         func silence() async throws {
@@ -69,7 +69,7 @@ extension WireTests {
                 connection.send(HTTP2Frame.answer(stream))
                 connection.serve()
             }
-            let patient = HTTP2Configuration(liveness: (quiet: .milliseconds(100), patience: .seconds(60)))
+            let patient = HTTP2Configuration(liveness: (quiet: .milliseconds(100), timeout: .seconds(60)))
             try await withClient(patient) { client in
                 #expect(await client.failure(server.request(within: nil)) == nil)
             }

@@ -37,7 +37,10 @@ package struct Archive: Sendable, Hashable {
         }
     }
 
-    private init(_ kind: String, _ command: String) { (self.kind, self.command) = (kind, command) }
+    private init(_ kind: String, _ command: String) {
+        self.kind = kind
+        self.command = command
+    }
 
     /// Whether a file of keys can have this form, too: the first file of a zip archive is read.
     package var mayHaveKeys: Bool { command == "unzip" }

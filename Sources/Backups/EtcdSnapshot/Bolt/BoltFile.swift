@@ -24,7 +24,9 @@ final class BoltFile: Sendable {
         var nanoseconds: Int
 
         init(_ facts: stat) {
-            (size, seconds, nanoseconds) = (Int(facts.st_size), facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec)
+            size = Int(facts.st_size)
+            seconds = facts.st_mtim.tv_sec
+            nanoseconds = facts.st_mtim.tv_nsec
         }
     }
 

@@ -71,7 +71,8 @@ struct BoltWalk {
             var (last, walk) = ([UInt8](), self)
             var keySize = 0
             try walk.items(ofBucket: value) { (item: BoltPage.Item) throws(SnapshotError) in
-                (last, keySize) = (Array(item.bytes), item.keySize)
+                last = Array(item.bytes)
+                keySize = item.keySize
             }
             guard !last.isEmpty else { return }
             return try last.asItem(keySize: keySize, body)

@@ -37,7 +37,9 @@ struct CompressedFile {
     /// Nil if the file is not compressed.
     init?(_ source: Int32, _ path: String) {
         guard let format = Format(Self.start(of: source, 4)) else { return nil }
-        (self.source, self.path, self.format) = (source, path, format)
+        self.source = source
+        self.path = path
+        self.format = format
     }
 
     /// The first bytes of a file; fewer if it is shorter.

@@ -16,7 +16,10 @@ package struct ChangeSegment: Sendable {
         package var revision: Int64
         package var keys: Int64
 
-        package init(revision: Int64, keys: Int64) { (self.revision, self.keys) = (revision, keys) }
+        package init(revision: Int64, keys: Int64) {
+            self.revision = revision
+            self.keys = keys
+        }
     }
 
     /// The id of the cluster.
@@ -41,7 +44,9 @@ package struct ChangeSegment: Sendable {
 
     /// An empty segment that begins at a revision.
     package init(cluster: UInt64, first: Int64) {
-        (self.cluster, self.first, last) = (cluster, first, first - 1)
+        self.cluster = cluster
+        self.first = first
+        last = first - 1
     }
 
     /// How many bytes the changes take.
@@ -63,11 +68,17 @@ package struct ChangeSegment: Sendable {
             package var lease: Int64
 
             package init(value: [UInt8], created: Int64, version: Int64, lease: Int64) {
-                (self.value, self.created, self.version, self.lease) = (value, created, version, lease)
+                self.value = value
+                self.created = created
+                self.version = version
+                self.lease = lease
             }
         }
 
-        package init(key: [UInt8], written: Written?) { (self.key, self.written) = (key, written) }
+        package init(key: [UInt8], written: Written?) {
+            self.key = key
+            self.written = written
+        }
     }
 
     /// Adds all changes of the next revision, in their order.
@@ -131,8 +142,10 @@ package struct ChangeSegment: Sendable {
         guard next.cluster == cluster, next.first == last + 1, hasLooks, next.hasLooks, isLater else { return nil }
         var both = self
         both.changes += next.changes
-        (both.last, both.count) = (next.last, count + next.count)
-        (both.marks, both.looks) = (marks + next.marks, looks + next.looks)
+        both.last = next.last
+        both.count = count + next.count
+        both.marks = marks + next.marks
+        both.looks = looks + next.looks
         both.leases.merge(next.leases) { $1 }
         if !next.counts.isEmpty { both.counts = next.counts }
         return both
@@ -195,7 +208,9 @@ package struct ChangeSegment: Sendable {
             for _ in 0..<count { pairs.append((try signed(), try signed())) }
             return pairs
         }
-        (cluster, first, last) = (try number(), try signed(), try signed())
+        cluster = try number()
+        first = try signed()
+        last = try signed()
         marks = try pairs().map { Mark(time: $0.0, revision: $0.1) }
         leases = Dictionary(try pairs(), uniquingKeysWith: { first, _ in first })
         hasLooks = content.starts(with: Self.magic.utf8)
@@ -243,7 +258,8 @@ package struct ChangeSegment: Sendable {
         var (reached, found) = (first - 1, 0)
         forEach { item, _ in
             guard item.revision == reached && found > 0 || item.revision - 1 == reached else { return }
-            (reached, found) = (item.revision, found + 1)
+            reached = item.revision
+            found = found + 1
         }
         return reached == last && found == count
     }

@@ -35,7 +35,8 @@ package final class LaterChanges: Sendable {
     ///   - revision: the wanted one.
     package init(after start: Int64, upTo revision: Int64) throws(SnapshotError) {
         // A new cluster has revision 1, although nothing is stored for it.
-        (self.start, self.revision) = (max(start, 1), revision)
+        self.start = max(start, 1)
+        self.revision = revision
         state = Mutex(State(needed: revision))
         do throws(FileProblem) { file = try UnnamedFile() } catch { throw .noRoom(error) }
     }

@@ -237,8 +237,12 @@ struct TimeInName {
             (0...23).contains(parts[3]), (0...59).contains(parts[4]), (0...60).contains(parts[5])
         else { return nil }
         var fields = tm()
-        (fields.tm_year, fields.tm_mon, fields.tm_mday) = (parts[0] - 1900, parts[1] - 1, parts[2])
-        (fields.tm_hour, fields.tm_min, fields.tm_sec) = (parts[3], parts[4], parts[5])
+        fields.tm_year = parts[0] - 1900
+        fields.tm_mon = parts[1] - 1
+        fields.tm_mday = parts[2]
+        fields.tm_hour = parts[3]
+        fields.tm_min = parts[4]
+        fields.tm_sec = parts[5]
         return (Int64(timegm(&fields)) * 1000, end)
     }
 }

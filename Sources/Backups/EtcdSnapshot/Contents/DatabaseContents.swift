@@ -262,7 +262,9 @@ extension DatabaseRole.Permission {
         var fields = MessageFields(message)
         while let (number, value) = fields.next() {
             switch (number, value) {
-            case (1, .integer(let kind)): (mayRead, mayWrite) = (kind != 1, kind != 0)
+            case (1, .integer(let kind)):
+                mayRead = kind != 1
+                mayWrite = kind != 0
             case (2, .bytes(let bytes)): key = Array(bytes)
             case (3, .bytes(let bytes)): rangeEnd = Array(bytes)
             default: break

@@ -107,8 +107,12 @@ struct HashedItem {
     let hasKey: Bool
 
     init(_ item: StoredItem) {
-        (hash, revision, subRevision) = (LiveKeys.hash(item.key), item.revision, item.subRevision)
-        (version, size) = (UInt32(truncatingIfNeeded: item.version), UInt32(clamping: item.size))
-        (isDeletion, hasKey) = (item.isDeletion, !item.key.isEmpty)
+        hash = LiveKeys.hash(item.key)
+        revision = item.revision
+        subRevision = item.subRevision
+        version = UInt32(truncatingIfNeeded: item.version)
+        size = UInt32(clamping: item.size)
+        isDeletion = item.isDeletion
+        hasKey = !item.key.isEmpty
     }
 }

@@ -164,7 +164,8 @@ struct HistoryCheck {
             if skipped > 0 { note(revision + 1, skipped) }
             if item.subRevision != 0 { note(item.revision, 1) }
         }
-        (revision, subRevision) = (item.revision, item.subRevision)
+        revision = item.revision
+        subRevision = item.subRevision
     }
 
     /// Checks the version of a key, which is counted from 1 since the key was created.

@@ -31,7 +31,8 @@ struct AuthStore {
                 revision = item.value.bigInteger64(at: 0)
             }
         }
-        (self.isEnabled, self.revision) = (isEnabled, revision)
+        self.isEnabled = isEnabled
+        self.revision = revision
         guard isEnabled || readsUsers else { return }
         var users: [[UInt8]: User] = [:]
         try database.items(of: .authUsers) { (item: BoltPage.Item) throws(SnapshotError) in
@@ -43,7 +44,8 @@ struct AuthStore {
             guard let permissions = Self.permissions(item.value) else { throw database.foreignItem(in: "authRoles") }
             roles[Array(item.key)] = permissions
         }
-        (self.users, self.roles) = (users, roles)
+        self.users = users
+        self.roles = roles
     }
 
     // MARK: Permissions

@@ -13,7 +13,9 @@ package struct LogOwner: Sendable, Equatable {
     package var committed: UInt64 = 0
 
     package init(member: UInt64, cluster: UInt64, isEmpty: Bool = false) {
-        (self.member, self.cluster, self.isEmpty) = (member, cluster, isEmpty)
+        self.member = member
+        self.cluster = cluster
+        self.isEmpty = isEmpty
     }
 
     /// The cluster of a log, and the highest raft index that it shows as committed; nil if there is no log.

@@ -213,7 +213,8 @@ extension LogRequest.Operation {
         case 1: self = .range(keys, revision: message.signed(4))
         case 2:
             put.lease = message.signed(3)
-            (put.returnsPrevious, put.keepsValue) = (numbers[4] == 1, numbers[5] == 1)
+            put.returnsPrevious = numbers[4] == 1
+            put.keepsValue = numbers[5] == 1
             put.keepsLease = numbers[6] == 1
             self = .put(put)
         case 3: self = .delete(keys, returnsPrevious: numbers[3] == 1)

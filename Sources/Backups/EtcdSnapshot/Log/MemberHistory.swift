@@ -25,17 +25,26 @@ package enum MemberHistory {
             let place = try DatabasePlace(path)
             let opened = EtcdDatabase(try BoltFile(place.database))
             let summary = try opened.summarize()
-            (log, database, count) = (place.log, opened, summary.keys)
+            log = place.log
+            database = opened
+            count = summary.keys
             // A cluster without any change is at revision 1.
-            (index, revision, compacted) = (summary.consistentIndex, max(summary.revision, 1), summary.compactRevision)
+            index = summary.consistentIndex
+            revision = max(summary.revision, 1)
+            compacted = summary.compactRevision
         }
 
         /// The log of a member whose database cannot be read.
-        package init(log: String) { (self.log, index) = (log, (try? LogOwner(folder: log))?.committed ?? .max) }
+        package init(log: String) {
+            self.log = log
+            index = (try? LogOwner(folder: log))?.committed ?? .max
+        }
 
         /// A cluster that serves, from a linearizable read. Add some of its keys.
         package init(revision: Int64, count: Int) {
-            (self.revision, compacted, self.count) = (revision, revision, count)
+            self.revision = revision
+            compacted = revision
+            self.count = count
         }
 
         /// - Parameter value: empty if it was not read.
@@ -115,7 +124,9 @@ package enum MemberHistory {
         init(_ key: DatabaseKey) {
             var hasher = Hasher()
             key.value.withUnsafeBytes { hasher.combine(bytes: $0) }
-            (created, modified, version) = (key.createRevision, key.modRevision, key.version)
+            created = key.createRevision
+            modified = key.modRevision
+            version = key.version
             value = key.value.isEmpty ? nil : hasher.finalize()
         }
 

@@ -37,7 +37,8 @@ package struct MemberLog: Sendable, Hashable {
         var found = MemberLog(isFound: true)
         found.note(log.end)
         found.committed = max(index, log.committed)
-        (found.lastTerm, found.lastIndex) = (log.entries.isEmpty ? log.lastTerm : 0, index)
+        found.lastTerm = log.entries.isEmpty ? log.lastTerm : 0
+        found.lastIndex = index
         guard let first = log.entries.first else { return (none, found) }
         guard first.index == index + 1, let replay = try LogReplay(log.entries, on: database) else {
             found.notes.append(
@@ -45,7 +46,10 @@ package struct MemberLog: Sendable, Hashable {
                     + "ends at index \(index), and the log begins at \(first.index).")
             return (none, found)
         }
-        if let last = log.entries.last { (found.lastTerm, found.lastIndex) = (last.term, last.index) }
+        if let last = log.entries.last {
+            found.lastTerm = last.term
+            found.lastIndex = last.index
+        }
         found.requests = log.entries.count
         found.unconfirmed = log.entries.count { $0.index > log.committed }
         if replay.hasRefusedNested { found.notes.append(Self.refusedNested) }
@@ -105,7 +109,8 @@ struct DatabasePlace {
             // The database can also be named itself.
             let folder = parentFolder(of: absolutePath(path))
             let wal = parentFolder(of: folder) + "/wal"
-            (database, log) = (path, folder.hasSuffix("/snap") && isFolder(wal) ? wal : nil)
+            database = path
+            log = folder.hasSuffix("/snap") && isFolder(wal) ? wal : nil
             return
         }
         guard let member = Self.member(in: path) else {
@@ -113,7 +118,8 @@ struct DatabasePlace {
                 .unreadable, "\(path) is not a regular file, and not the data directory of a member",
                 advice: "specify a snapshot, or a directory that contains member/snap/db")
         }
-        (database, log) = (member + "/snap/db", isFolder(member + "/wal") ? member + "/wal" : nil)
+        database = member + "/snap/db"
+        log = isFolder(member + "/wal") ? member + "/wal" : nil
     }
 
     /// The folder `member` of a data folder, which can also be named itself.
@@ -136,7 +142,10 @@ package struct RestoredMember: Sendable {
     private let folder: String
     private let wal: String?
 
-    package init(folder: String, wal: String?) { (self.folder, self.wal) = (folder, wal) }
+    package init(folder: String, wal: String?) {
+        self.folder = folder
+        self.wal = wal
+    }
 
     /// What was restored, and the id of the new cluster.
     package func read() throws(SnapshotError) -> (summary: DatabaseSummary, cluster: UInt64) {

@@ -58,7 +58,8 @@ struct RaftLog {
     init?(folder: String, after start: UInt64, isWanted: @escaping (UnsafeRawBufferPointer) -> Bool = { _ in true })
         throws(SnapshotError)
     {
-        (self.start, self.isWanted) = (start, isWanted)
+        self.start = start
+        self.isWanted = isWanted
         let files = try DataFolder.entries(folder).compactMap(LogFileName.init).sorted { $0.number < $1.number }
         guard !files.isEmpty else { return nil }
         // Each file begins with the metadata, so the earlier ones are not needed.
@@ -95,7 +96,8 @@ struct RaftLog {
         checksum = earlier
         return second.bytes.withUnsafeBytes { bytes in
             guard let record = verify(bytes), record.kind == .metadata else { return nil }
-            (member, cluster) = (record.data.integers[1] ?? 0, record.data.integers[2] ?? 0)
+            member = record.data.integers[1] ?? 0
+            cluster = record.data.integers[2] ?? 0
             return (earlier, second.next)
         }
     }
@@ -206,6 +208,8 @@ private struct LogFileName {
         guard name.hasSuffix(".wal"), parts.count == 2, let number = UInt64(parts[0], radix: 16),
             let index = UInt64(parts[1].dropLast(4), radix: 16)
         else { return nil }
-        (self.name, self.number, firstIndex) = (name, number, index)
+        self.name = name
+        self.number = number
+        firstIndex = index
     }
 }

@@ -53,7 +53,8 @@ final class RaftLogFile {
         }
         var facts = stat()
         size = fstat(descriptor, &facts) == 0 ? Int(facts.st_size) : 0
-        (self.path, self.descriptor) = (path, descriptor)
+        self.path = path
+        self.descriptor = descriptor
     }
 
     deinit { close(descriptor) }
@@ -104,7 +105,8 @@ final class RaftLogFile {
             let bytes = try read(Self.sector - place % Self.sector, at: place)
             let end = place + Self.sector - place % Self.sector
             guard !Self.isZero(bytes) else {
-                (zeros, hasEmptySector) = (zeros + end - place, true)
+                zeros = zeros + end - place
+                hasEmptySector = true
                 place = zeros < Self.manyZeros ? end : end + Self.manyZeros
                 continue
             }

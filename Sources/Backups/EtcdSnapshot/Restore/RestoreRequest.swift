@@ -6,7 +6,7 @@ import SystemTools
 /// A restore in the words of an operator. What is missing follows from the snapshot and the clock.
 package struct RestoreRequest: Sendable {
     /// How the revision changes.
-    package enum Rise: Sendable, Hashable {
+    package enum Bump: Sendable, Hashable {
         /// To a number that is higher than all that clients have seen.
         case automatic
         /// By this number; 0 for no change.
@@ -27,9 +27,9 @@ package struct RestoreRequest: Sendable {
     package var data: String?
     /// The folder of the write-ahead log; nil for the usual one.
     package var wal: String?
-    /// Nil for ``Rise/automatic``. If one of several members is restored, nil is a fixed rise, unless the data is salvaged,
+    /// Nil for ``Bump/automatic``. If one of several members is restored, nil is a fixed bump, unless the data is salvaged,
     /// or has the keys of Kubernetes and the request names neither an own token nor a list of members.
-    package var rise: Rise?
+    package var bump: Bump?
     /// The highest revision that the old cluster is known to have had.
     package var seenRevision: Int64?
     package var options = RestoreOptions()
@@ -111,7 +111,7 @@ package struct RestoreRequest: Sendable {
         // Scripts that were written for etcdutl name their members or their token. They cannot agree on a time.
         let canAgree = time != nil || token == nil && initialCluster == nil
         let isAutomatic = isWhole || isSalvaged || summary.hasKubernetesKeys && canAgree
-        switch rise ?? (isAutomatic ? .automatic : .by(Self.leastRise)) {
+        switch bump ?? (isAutomatic ? .automatic : .by(Self.leastBump)) {
         case .by(let number): options.bumpRevision = number
         case .automatic:
             guard let time else { throw needsToken(Self.token(now) + (chosen == nil ? "" : Self.seal(of: summary))) }
@@ -127,10 +127,10 @@ package struct RestoreRequest: Sendable {
         }
         if self.token != nil, !isWhole { token = try sealed(token, summary) }
         let decided = try RestoredCluster(cluster.members, token: token)
-        return (rise == nil && !isAutomatic ? decided.marked(withRise: Self.leastRise) : decided, options)
+        return (bump == nil && !isAutomatic ? decided.marked(withBump: Self.leastBump) : decided, options)
     }
 
-    /// The revision that ``Rise/automatic`` would give to this data now.
+    /// The revision that ``Bump/automatic`` would give to this data now.
     package func automaticRevision(for summary: DatabaseSummary) -> Int64 {
         revision(for: summary, at: clock(for: summary, Self.now))
     }
@@ -139,16 +139,16 @@ package struct RestoreRequest: Sendable {
     /// Kubernetes, where that may be unknown and a step back does the most harm.
     private func clock(for summary: DatabaseSummary, _ now: Int64) -> Int64 {
         let (seen, short) = (max(seenRevision ?? 0, summary.revision), (now - Self.earliestTime) / 20)
-        let fits = short > seen || seenRevision == seen && seen < Self.shortClock.upperBound - Self.leastRise
+        let fits = short > seen || seenRevision == seen && seen < Self.shortClock.upperBound - Self.leastBump
         return fits && Self.shortClock.contains(short) && !summary.hasKubernetesKeys ? short : now
     }
 
-    /// Revisions that etcd counts up stay below the clock, even after an earlier restore of this kind. A fixed rise could
+    /// Revisions that etcd counts up stay below the clock, even after an earlier restore of this kind. A fixed bump could
     /// pass the clock, and the next restore would go back. So it is only for a clock that is wrong or already passed.
     private func revision(for summary: DatabaseSummary, at time: Int64) -> Int64 {
         let seen = max(seenRevision ?? 0, summary.revision)
         let isRight = time > seen && (time > Self.earliestTime || Self.shortClock.contains(time))
-        return isRight ? time : max(time, seen + Self.leastRise)
+        return isRight ? time : max(time, seen + Self.leastBump)
     }
 
     /// The token with a digest of the data, if the backup was chosen. Members with other data then get other ids.
@@ -188,7 +188,7 @@ package struct RestoreRequest: Sendable {
     /// The values of a clock that has counted 50,000 per second since ``earliestTime``, from 2026 to 2087.
     package static let shortClock: Range<Int64> = 4_000_000_000_000..<100_000_000_000_000
     /// For a clock that is wrong, as after a power cut, and for hosts that share no clock.
-    fileprivate static let leastRise: Int64 = 1_000_000_000
+    fileprivate static let leastBump: Int64 = 1_000_000_000
     /// A clock that shows a time before this one, in 2023, has been reset.
     private static let earliestTime: Int64 = 1_700_000_000_000_000
 
@@ -246,10 +246,10 @@ extension EtcdDatabase {
         let (found, (cluster, options)) = try write(folders, isCancelled) { (summary) throws(SnapshotError) in
             try request.decide(planned, summary, isSalvaged: lost != nil)
         }
-        let hasFixedRise = request.rise == nil && options.bumpRevision == RestoreRequest.leastRise
+        let hasFixedBump = request.bump == nil && options.bumpRevision == RestoreRequest.leastBump
         let warning =
-            hasFixedRise && !request.isForAllHosts && folders.count < cluster.members.count
-            ? RestoreNotes.fixedRise : nil
+            hasFixedBump && !request.isForAllHosts && folders.count < cluster.members.count
+            ? RestoreNotes.fixedBump : nil
         return RestoredData(
             summary: found.summary, cluster: cluster, folders: folders, options: options,
             notes: [warning].compactMap(\.self)
@@ -269,7 +269,7 @@ enum RestoreNotes {
             + content(summary, options, request) + owner(folders)
     }
 
-    static let fixedRise = """
+    static let fixedBump = """
         The revision rises by 1,000,000,000. That is too little if this cluster was restored before. In that case, \
         delete this directory, and restore every member with --bump-revision auto (in a playbook: bump-revision: auto).
         """
@@ -369,7 +369,7 @@ enum RestoreNotes {
                 "The revision goes back to \(summary.revision). Restart clients that watch or cache keys, or restore with "
                     + "--bump-revision auto (in a playbook: bump-revision: auto).")
         }
-        if case .by(let number) = request.rise, number > 0 {
+        if case .by(let number) = request.bump, number > 0 {
             notes.append(
                 "If this cluster was restored before, this restore needs a larger number than the earlier restore. Set"
                     + " bump-revision to auto to choose it automatically.")

@@ -72,11 +72,11 @@ public struct RestoredCluster: Sendable, Hashable {
         try self.init(members, token: token)
     }
 
-    /// The same cluster with other IDs, which also follow from a rise of the revision. Members that were restored with
+    /// The same cluster with other IDs, which also follow from a bump of the revision. Members that were restored with
     /// the same token, but without this rise, cannot join it.
-    func marked(withRise rise: Int64) -> RestoredCluster {
+    func marked(withBump bump: Int64) -> RestoredCluster {
         var cluster = self
-        cluster.identified = Self.identify(members, "\(token) +\(rise)")
+        cluster.identified = Self.identify(members, "\(token) +\(bump)")
         return cluster
     }
 

@@ -64,7 +64,10 @@ struct Salvage {
         return ["Check the restored keys and values, because they can be wrong or missing: \(cause)."]
     }
 
-    private init(file: BoltFile, reached: NumberSet) { (self.file, self.reached) = (file, reached) }
+    private init(file: BoltFile, reached: NumberSet) {
+        self.file = file
+        self.reached = reached
+    }
 
     // MARK: Reading
 
@@ -188,7 +191,8 @@ struct Salvage {
                 var (index, last) = (0, range.low)
                 let fault = page.items { item in
                     body(item, number, index)
-                    (index, last) = (index + 1, Array(item.key))
+                    index = index + 1
+                    last = Array(item.key)
                 }
                 if fault != nil { lost.append(Gap(low: last, high: range.high)) }
             } else {

@@ -19,7 +19,8 @@ extension EtcdConfiguration {
             return (await look(up: secure), await group.next() ?? .success([]))
         }
         var configuration = self
-        (configuration.discoverySRV, configuration.discoverySRVName) = (nil, nil)
+        configuration.discoverySRV = nil
+        configuration.discoverySRVName = nil
         if insecureTransport != true, case .success(let records) = withTLS {
             configuration.endpoints = records.map { "https://\($0.authority)" }
         } else if insecureTransport ?? !hasTLSSettings, case .success(let records) = without {

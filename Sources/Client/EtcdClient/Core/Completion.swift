@@ -40,13 +40,13 @@ package func completing<Result: Sendable>(_ body: @escaping @Sendable () async -
         await completion.wait()
     } onCancel: {
         Task {
-            try? await Task.sleep(for: patienceOfCancelled)
+            try? await Task.sleep(for: timeoutAfterCancellation)
             completion.end(nil)
         }
     }
 }
 
-private let patienceOfCancelled = Duration.milliseconds(100)
+private let timeoutAfterCancellation = Duration.milliseconds(100)
 
 /// The end of work that one task waits for.
 private final class Completion<Result: Sendable>: Sendable {

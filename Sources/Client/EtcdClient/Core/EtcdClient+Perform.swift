@@ -144,7 +144,7 @@ extension EtcdClient {
     ) async throws(EtcdError) -> String? {
         core.loginName.withLock { $0 = login.name }
         if let endpoint {
-            let options = CallOptions(timeout: memberLoginPatience, deadline: deadline, maxRetries: 0)
+            let options = CallOptions(timeout: memberLoginTimeout, deadline: deadline, maxRetries: 0)
             do {
                 return try await pinned(to: endpoint).perform(.authenticate, login, options).token
             } catch {
@@ -192,14 +192,15 @@ extension EtcdClient {
             endpoint: endpoint, deadline: deadline, metadata: metadata,
             maxSendBytes: core.settings.maxSendBytes,
             maxReceiveBytes: min(options.maxResponseBytes ?? .max, core.settings.maxReceiveBytes))
-        (call.isChange, call.closesConnection) = (traits.policy != .repeatable, options.closesConnection)
+        call.isChange = traits.policy != .repeatable
+        call.closesConnection = options.closesConnection
         call.takesAnyMember = pin == nil
         return call
     }
 }
 
 /// How long a member that rejected a token may take to respond to a login before the others are asked.
-private let memberLoginPatience = Duration.seconds(2)
+private let memberLoginTimeout = Duration.seconds(2)
 
 /// The release of the etcd API that this library implements.
 private let clientAPIVersion = "3.7"

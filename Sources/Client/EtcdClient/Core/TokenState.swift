@@ -132,5 +132,8 @@ package struct TokenState: Sendable {
     }
 
     /// Resets the state because the credentials were replaced.
-    package mutating func reset() { (phase, refusals) = (.empty, 0) }
+    package mutating func reset() {
+        phase = .empty
+        refusals = 0
+    }
 }

@@ -86,7 +86,8 @@ extension EtcdClient {
             ?? CallWait(
                 core.waits,
                 EtcdWait(method: progress.traits.label, start: .now, endpoints: endpoints, failure: failure))
-        (call.wait.endpoints, call.wait.failure) = (endpoints, failure)
+        call.wait.endpoints = endpoints
+        call.wait.failure = failure
         core.waits.update(call.number, call.wait)
         if call.isReportDue() { for interceptor in core.settings.interceptors { interceptor.callWaits(call.wait) } }
         progress.wait = call

@@ -32,7 +32,7 @@ final class MemberChecks: Sendable {
 
     static let interval = Duration.seconds(2)
     /// How long the member of a stream may hold the read.
-    static let patience = Duration.seconds(3)
+    static let timeout = Duration.seconds(3)
     private let transport: (any ClientTransport)?
     private let settings: ClientSettings
     /// Many streams can share a connection, and one check is enough for them.
@@ -98,7 +98,7 @@ final class MemberChecks: Sendable {
         await withTaskGroup(of: Bool?.self) { group in
             group.addTask { await self.read(stream, reader) }
             group.addTask {
-                guard (try? await Task.sleep(for: Self.patience)) != nil else { return nil }
+                guard (try? await Task.sleep(for: Self.timeout)) != nil else { return nil }
                 // A crowded or silent connection delays every call. Only a later call that overtakes the read shows
                 // that the member holds it.
                 try? await self.transport?.ping(self.call(beside: stream, token: nil))

@@ -67,7 +67,10 @@ extension EtcdClient {
         keysOnly: Bool = false, options: CallOptions = .default
     ) async throws(EtcdError) -> GetResponse {
         var request = GetRequest(.prefix(prefix.etcdBytes))
-        (request.limit, request.sort, request.revision, request.keysOnly) = (limit, sort, revision, keysOnly)
+        request.limit = limit
+        request.sort = sort
+        request.revision = revision
+        request.keysOnly = keysOnly
         return try await get(request, options: options)
     }
 

@@ -58,7 +58,10 @@ public struct KeyPages: AsyncSequence, Sendable {
         private var isOver = false
 
         fileprivate init(client: EtcdClient, size: Int, options: CallOptions, pages: RangePages) {
-            (self.client, self.size, self.options, self.pages) = (client, size, options, pages)
+            self.client = client
+            self.size = size
+            self.options = options
+            self.pages = pages
         }
 
         /// The next page; nil after the last.
@@ -115,8 +118,12 @@ package struct RangePages: Sendable {
     }
 
     private init(_ range: KeyRange, revision: Int64, limit: Int64, targetBytes: Int?) {
-        (self.range, self.revision, self.limit, self.targetBytes) = (range, revision, limit, targetBytes)
-        (start, stop) = (range.key, range.rangeEnd)
+        self.range = range
+        self.revision = revision
+        self.limit = limit
+        self.targetBytes = targetBytes
+        start = range.key
+        stop = range.rangeEnd
     }
 
     /// Whether the last page has been read.

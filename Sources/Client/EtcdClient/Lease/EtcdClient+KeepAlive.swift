@@ -16,7 +16,7 @@ extension EtcdClient {
         let outlet = StreamOutlet<LeaseKeepAliveResponse>(
             deliver: { buffer.add([$0]) }, end: { buffer.end($0) })
         let subscription = KeepAliveSubscription(
-            lease: id, patience: core.settings.connectTimeout + .seconds(1),
+            lease: id, timeout: core.settings.connectTimeout + .seconds(1),
             endBy: options.end)
         return try await subscribe(core.keepAlives, .leaseKeepAlive, subscription, outlet, options) { _, _ in
             try await endingLoops(over: buffer) { try await body(LeaseKeepAliveStream(buffer: buffer)) }

@@ -19,7 +19,7 @@ package struct KeepAliveStreamMachine: SharedStreamMachine {
         /// When it counts as expired.
         var expires: ContinuousClock.Instant
         /// The time limit for the first response.
-        var patience: Duration
+        var timeout: Duration
     }
 
     private var leases: [Int64: Lease] = [:]
@@ -53,7 +53,7 @@ package struct KeepAliveStreamMachine: SharedStreamMachine {
         ids[subscriber] = subscription.lease
         var lease =
             leases[subscription.lease]
-            ?? Lease(due: now, expires: now + subscription.patience, patience: subscription.patience)
+            ?? Lease(due: now, expires: now + subscription.timeout, timeout: subscription.timeout)
         lease.subscribers[subscriber] = .some(subscription.endBy)
         // A new subscriber soon receives the state of the lease.
         lease.due = min(lease.due, now)
@@ -148,8 +148,8 @@ package struct KeepAliveStreamMachine: SharedStreamMachine {
             step.commands.append(KeepAliveCommand(lease: id))
         }
         if let sent = lease.sent {
-            let patience = lease.ttl.map { $0 / 3 } ?? lease.patience / 2
-            let stuck = max(sent, lastHeard ?? sent) + patience
+            let timeout = lease.ttl.map { $0 / 3 } ?? lease.timeout / 2
+            let stuck = max(sent, lastHeard ?? sent) + timeout
             if stuck <= now { step.isStuck = true } else { lookAgain(at: stuck) }
         } else if isOpen {
             lookAgain(at: lease.due)
@@ -162,7 +162,7 @@ package struct KeepAliveStreamMachine: SharedStreamMachine {
     /// longer.
     private func expiry(of lease: Lease) -> ContinuousClock.Instant {
         guard lease.ttl == nil, isOpen, let lastHeard else { return lease.expires }
-        return max(lease.expires, lastHeard + lease.patience)
+        return max(lease.expires, lastHeard + lease.timeout)
     }
 
     private mutating func lookAgain(at instant: ContinuousClock.Instant) {
@@ -202,13 +202,13 @@ package struct KeepAliveStreamMachine: SharedStreamMachine {
 package struct KeepAliveSubscription: Sendable {
     package var lease: Int64
     /// The time limit for the first response.
-    package var patience: Duration
+    package var timeout: Duration
     /// When the subscription ends; nil for no limit.
     package var endBy: ContinuousClock.Instant?
 
-    package init(lease: Int64, patience: Duration, endBy: ContinuousClock.Instant? = nil) {
+    package init(lease: Int64, timeout: Duration, endBy: ContinuousClock.Instant? = nil) {
         self.lease = lease
-        self.patience = patience
+        self.timeout = timeout
         self.endBy = endBy
     }
 }

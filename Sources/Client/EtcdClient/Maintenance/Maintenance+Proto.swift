@@ -48,8 +48,12 @@ extension Call where Input == Downgrade, Output == DowngradeResponse {
         encode: { (downgrade: Downgrade) in
             var message = Etcdserverpb_DowngradeRequest()
             switch downgrade {
-            case .validate(let version): (message.action, message.version) = (.validate, version)
-            case .enable(let version): (message.action, message.version) = (.enable, version)
+            case .validate(let version):
+                message.action = .validate
+                message.version = version
+            case .enable(let version):
+                message.action = .enable
+                message.version = version
             case .cancel: message.action = .cancel
             }
             return message

@@ -63,9 +63,11 @@ extension SharedStream {
     /// Ends a subscriber without the necessary permission, which is checked with a read.
     private func question(_ number: Int, _ range: KeyRange, _ client: EtcdClient) async {
         var read = GetRequest(range)
-        (read.serializable, read.keysOnly, read.limit) = (true, true, 1)
+        read.serializable = true
+        read.keysOnly = true
+        read.limit = 1
         do throws(EtcdError) {
-            _ = try await client.get(read, options: key.options(timeout: firstAnswerPatience))
+            _ = try await client.get(read, options: key.options(timeout: firstResponseTimeout))
         } catch {
             if error.code == .permissionDenied || error.isAboutToken { end(number, error) }
         }
@@ -114,8 +116,8 @@ extension SharedStream {
     ///
     /// - Returns: why it ended, or could not be opened.
     private func openOnce(_ client: EtcdClient, earlierFailures: Int) async -> EtcdError {
-        let patience = firstAnswerPatience * (1 << min(earlierFailures, 3))
-        let options = key.options(timeout: min(client.core.settings.requestTimeout ?? patience, patience))
+        let timeout = firstResponseTimeout * (1 << min(earlierFailures, 3))
+        let options = key.options(timeout: min(client.core.settings.requestTimeout ?? timeout, timeout))
         do throws(EtcdError) {
             if call.checksToken { try await client.makeSureOfToken(options) }
             return try await client.attempts(call.traits, options) { (endpoint, rpc) async throws(RPCError) in
@@ -248,7 +250,7 @@ extension SharedStream {
                 var read = GetRequest(.key(key))
                 read.keysOnly = true
                 do throws(EtcdError) {
-                    let found = try await member.get(read, options: self.key.options(timeout: firstAnswerPatience))
+                    let found = try await member.get(read, options: self.key.options(timeout: firstResponseTimeout))
                     settle(found.header.revision)
                 } catch {
                     if error.code == .permissionDenied { return }
@@ -280,7 +282,7 @@ extension SharedStream {
         if error.code == .invalidAuthToken && client.core.tokens.isSpreading(token) {
             throw RPCError(.unavailable, tokenIsNew, outcome: .unknown)
         }
-        if await client.hasOtherToken(than: token, key.options(timeout: firstAnswerPatience)) {
+        if await client.hasOtherToken(than: token, key.options(timeout: firstResponseTimeout)) {
             throw RPCError(.unavailable, tokenIsOld, outcome: .unknown)
         }
         end(number, error)
@@ -335,7 +337,7 @@ extension EtcdError {
 }
 
 /// The time limit for the first response on a stream, before another one is tried.
-private let firstAnswerPatience = Duration.seconds(10)
+private let firstResponseTimeout = Duration.seconds(10)
 
 private let serverEnded = "the server ended the stream"
 private let streamWasCut = "the stream was replaced by another one"

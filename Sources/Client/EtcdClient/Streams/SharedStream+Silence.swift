@@ -42,7 +42,9 @@ extension SharedStream {
 
     private func look(at request: WatchRequest, for limit: Duration, _ client: EtcdClient) async -> Finding {
         var (request, next) = (request, Int64(0))
-        (request.createdNotify, request.progressNotify, request.checksContinuity) = (true, false, false)
+        request.createdNotify = true
+        request.progressNotify = false
+        request.checksContinuity = false
         do {
             return try await client.watch(request, options: key.options(timeout: limit)) { watch in
                 next = try await watch.next().revision &+ 1

@@ -32,7 +32,7 @@ struct MemberPulse: Sendable {
         if isStalled {
             return EtcdError(.noLeader, memberIsStalled, outcome: .refused, method: "watch", endpoint: endpoint)
         }
-        guard let waitsSince, waitsSince + MemberChecks.patience < now else { return nil }
+        guard let waitsSince, waitsSince + MemberChecks.timeout < now else { return nil }
         return EtcdError(.deadlineExceeded, memberIsSilent, outcome: .unknown, method: "watch", endpoint: endpoint)
             .ofRead
     }

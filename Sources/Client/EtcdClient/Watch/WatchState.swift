@@ -153,7 +153,9 @@ package struct LastUpdates: Sendable {
     fileprivate mutating func keep(_ updates: [WatchUpdate], of events: [WatchEvent], _ header: ResponseHeader) {
         // Some of the events may have been left out.
         guard updates.first?.revision == events.first?.keyValue.modRevision else { return }
-        (self.updates, self.events, self.header) = (updates, events, header)
+        self.updates = updates
+        self.events = events
+        self.header = header
     }
 }
 

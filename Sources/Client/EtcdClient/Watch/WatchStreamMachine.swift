@@ -150,7 +150,11 @@ package struct WatchStreamMachine: SharedStreamMachine {
 
     package mutating func lose() {
         isOpen = false
-        (numbers, toCreate, created, answered, commands) = ([:], [], [], 0, [])
+        numbers = [:]
+        toCreate = []
+        created = []
+        answered = 0
+        commands = []
         for number in watches.keys {
             watches[number]?.place = .nowhere
             watches[number]?.state.open()
@@ -222,7 +226,10 @@ package struct WatchStreamMachine: SharedStreamMachine {
         guard answered < created.count else { return [] }
         let number = created[answered]
         answered += 1
-        if answered == created.count { (created, answered) = ([], 0) }
+        if answered == created.count {
+            created = []
+            answered = 0
+        }
         guard !message.isCancelled else {
             watches[number]?.place = .nowhere
             return watches[number] == nil ? [] : refuse(number, message.end)

@@ -10,7 +10,7 @@ extension HTTPClientConfiguration {
         // `SharedStream.leaveIfSilent` finds that out.
         if settings.sparesOnlyServer { return }
         liveness = settings.keepAliveTime.map {
-            HTTPLiveness(quiet: $0, patience: settings.keepAliveTimeout, path: "/version")
+            HTTPLiveness(quiet: $0, timeout: settings.keepAliveTimeout, path: "/version")
         }
     }
 }
@@ -48,7 +48,9 @@ extension ClientSettings {
     ) async -> (certificate: String?, clientAuthorities: [[UInt8]])? {
         guard endpoint.usesTLS else { return nil }
         var unverified = tls
-        (unverified.skipsVerification, unverified.certFile, unverified.keyFile) = (true, nil, nil)
+        unverified.skipsVerification = true
+        unverified.certFile = nil
+        unverified.keyFile = nil
         let greeting = await TLSGreeting.read(from: HTTPOrigin(endpoint), unverified, within: limit)
         return greeting.map { ($0.certificate, $0.clientAuthorities) }
     }

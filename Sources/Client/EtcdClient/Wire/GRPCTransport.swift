@@ -140,6 +140,7 @@ extension HTTP2Request {
         self.init(
             HTTPOrigin(call.endpoint), path, metadata: call.metadata, deadline: call.deadline,
             maxMessageBytes: call.maxReceiveBytes)
-        (takesAnyServer, tie) = (call.takesAnyMember, call.tie)
+        takesAnyServer = call.takesAnyMember
+        tie = call.tie
     }
 }

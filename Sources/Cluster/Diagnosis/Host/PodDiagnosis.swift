@@ -15,7 +15,8 @@ package struct PodDiagnosis: Sendable {
 
     /// - Parameter view: nil if no member responds.
     package init(_ set: StatefulSet, _ view: ClusterView?) async {
-        (self.set, self.view) = (set, view)
+        self.set = set
+        self.view = view
         verdict = await StatefulSetVerdict(set, view)
         if let problem = verdict.unread { unchecked.append("the states of the pods: \(problem)") }
         for pod in verdict.pods where member(in: pod.name)?.isReachable != true {

@@ -49,9 +49,13 @@ package struct LiveDiagnosis: Sendable {
     package mutating func add(_ period: ObservedPeriod) {
         let rules = PeriodRules(period)
         periods += 1
-        (record.cluster, record.seconds) = (String(period.view.id, radix: 16), record.seconds + period.seconds)
+        record.cluster = String(period.view.id, radix: 16)
+        record.seconds = record.seconds + period.seconds
         let problems = record.problems.count
-        if periods == 1 { (record.began, earlier) = (period.began, rules.earlierStalls + rules.earlierElections) }
+        if periods == 1 {
+            record.began = period.began
+            earlier = rules.earlierStalls + rules.earlierElections
+        }
         growing = rules.trend == nil ? 0 : growing + 1
         if rules.trend != nil { unsure.insert(.quota) }
         for finding in rules.findings + [rules.trend].compactMap({ growing >= 3 ? $0 : nil }) {

@@ -67,11 +67,12 @@ struct MemberFigures {
         func whole(_ number: Double?) -> Int64? { number.map { Int64($0) } }
         var counts = CountsSinceStart()
         counts.uptime = counters.started.map { max(Double(time.milliseconds) / 1000 - $0, 0).rounded() }
-        (counts.syncs, counts.stalledSyncs) = (whole(counters.logSyncs?.count), whole(stalls(over: 1024)))
-        (counts.leaderChanges, counts.lateHeartbeats) = (whole(counters[.elections]), whole(counters[.lateHeartbeats]))
-        (counts.slowApplies, counts.unfinishedProposals) = (
-            whole(counters[.slowApplies]), whole(counters[.failedProposals])
-        )
+        counts.syncs = whole(counters.logSyncs?.count)
+        counts.stalledSyncs = whole(stalls(over: 1024))
+        counts.leaderChanges = whole(counters[.elections])
+        counts.lateHeartbeats = whole(counters[.lateHeartbeats])
+        counts.slowApplies = whole(counters[.slowApplies])
+        counts.unfinishedProposals = whole(counters[.failedProposals])
         return counts
     }
 
@@ -85,8 +86,10 @@ struct MemberFigures {
         let role: MemberRecord.Role = view.isLearner ? .learner : isLeader ? .leader : .voter
         var record = DiagnosedMember(view.reference, role: role, responds: responds)
         guard responds else { return record }
-        (record.logSync, record.commit) = (counted?.logSyncs?.mean, counted?.commits?.mean)
-        (record.paused, record.read) = ((pausedShare * 100).rounded(), medianRead)
+        record.logSync = counted?.logSyncs?.mean
+        record.commit = counted?.commits?.mean
+        record.paused = (pausedShare * 100).rounded()
+        record.read = medianRead
         record.sends = rate(.sentBytes).map { Int64(max($0, 0)) }
         record.watchers = observed.last?[.watchers].map { Int64($0) }
         record.missingLinks = view.missingLinks.map { String($0, radix: 16) }.sorted()

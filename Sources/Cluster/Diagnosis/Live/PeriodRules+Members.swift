@@ -7,15 +7,16 @@ extension PeriodRules {
         let isBusy = [member.observed.first, member.observed.last].contains { $0?[.isDefragmenting] ?? 0 > 0 }
         let (work, figures, later): (String, String, String)
         if isBusy || member.counted?[.defragmentations] ?? 0 > 0 {
-            (work, figures) = ("a defragmentation", "A member serves nothing while its database is rewritten.")
+            work = "a defragmentation"
+            figures = "A member serves nothing while its database is rewritten."
             later = "defragment with \"do defragment\", which moves the leader away first"
         } else if let keys = member.counted?[.compactedKeys], keys >= 10_000 {
-            (work, figures) = ("a compaction", "It has removed \(Amount.whole(keys)) old values.")
+            work = "a compaction"
+            figures = "It has removed \(Amount.whole(keys)) old values."
             later = "compact more often, so that each compaction is smaller"
         } else if member.counted?[.snapshotChunks] ?? 0 >= 100 {
-            (work, figures) = (
-                "a snapshot for a client", "It sends \(Amount.size(member.rate(.sentBytes) ?? 0)) a second."
-            )
+            work = "a snapshot for a client"
+            figures = "It sends \(Amount.size(member.rate(.sentBytes) ?? 0)) a second."
             later = "take backups from a follower, at a quiet time"
         } else {
             return nil

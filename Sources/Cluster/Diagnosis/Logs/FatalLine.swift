@@ -14,7 +14,11 @@ struct FatalLine: Sendable {
     let later: String?
 
     private init(_ cause: Cause, _ words: [String], _ reason: String, now: String? = nil, later: String? = nil) {
-        (self.cause, self.words, self.reason, self.now, self.later) = (cause, words, reason, now, later)
+        self.cause = cause
+        self.words = words
+        self.reason = reason
+        self.now = now
+        self.later = later
     }
 
     /// The first row that knows one of the lines with which a process ended, or an error just before them; and that line.

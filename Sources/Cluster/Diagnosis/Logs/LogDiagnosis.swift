@@ -39,9 +39,11 @@ package struct LogDiagnosis {
                 records[index].members = [members[0].name]
             }
         }
-        (self.members, self.records) = (members, records)
+        self.members = members
+        self.records = records
         end = (records.map(\.last) + [until]).compactMap { $0?.milliseconds }.max() ?? 0
-        (links, elections) = (readLinks(), readElections())
+        links = readLinks()
+        elections = readElections()
         addEnds()
         addAlarms()
         addCertificates()
@@ -67,7 +69,8 @@ package struct LogDiagnosis {
             return finding
         }
         record.findings = findings.problemsFirst
-        (record.timeline, record.logs) = (timeline, records)
+        record.timeline = timeline
+        record.logs = records
         record.unexplained = unexplained
         let unread = Set(members.flatMap(\.urls.keys).filter { member($0) == nil }.map { name(.id($0)) })
         let missing = unread.subtracting(members.map(\.name)).sorted()

@@ -5,7 +5,10 @@ struct Bytes {
     private let start: UnsafePointer<UInt8>
     let count: Int
 
-    init(_ start: UnsafePointer<UInt8>, count: Int) { (self.start, self.count) = (start, count) }
+    init(_ start: UnsafePointer<UInt8>, count: Int) {
+        self.start = start
+        self.count = count
+    }
 
     init(_ text: StaticString) { self.init(text.utf8Start, count: text.utf8CodeUnitCount) }
 
@@ -95,7 +98,8 @@ struct Bytes {
                 word = word &* 31 &+ Int(byte)
             } else {
                 if !hasDigit, word != 0 { hash = hash &* 1_000_003 &+ word }
-                (word, hasDigit) = (0, false)
+                word = 0
+                hasDigit = false
             }
         }
         return hash
@@ -115,7 +119,8 @@ struct Bytes {
         while place < index + length {
             let digit = self[place] &- 0x30
             guard digit < 10 else { return nil }
-            (number, place) = (number * 10 + Int(digit), place + 1)
+            number = number * 10 + Int(digit)
+            place = place + 1
         }
         return number
     }
@@ -133,7 +138,8 @@ struct Bytes {
         while index < 16 {
             let byte = self[index]
             guard byte &- 0x30 < 10 || byte &- 0x61 < 6 else { break }
-            (id, index) = (id << 4 | UInt64(byte < 0x61 ? byte - 0x30 : byte - 0x57), index + 1)
+            id = id << 4 | UInt64(byte < 0x61 ? byte - 0x30 : byte - 0x57)
+            index = index + 1
         }
         // An ID is random, so it is never as short as a word that happens to begin with these letters.
         return index < 8 || id == 0 ? nil : id
@@ -148,7 +154,8 @@ struct Bytes {
                 if rest.has(".", at: index) {
                     scale = 1
                 } else {
-                    (value, scale) = (value * 10 + Double(rest[index] - 0x30), scale * 10)
+                    value = value * 10 + Double(rest[index] - 0x30)
+                    scale = scale * 10
                 }
                 index += 1
             }

@@ -25,7 +25,9 @@ struct LineOrigin {
             var length = word.count
             if let found = WrittenTime(syslog: rest, now: now) ?? WrittenTime(dated: rest) {
                 name(words)
-                (time, length, words) = (found, found.length, nil)
+                time = found
+                length = found.length
+                words = nil
                 plain = rest.dropFirst(length + 1)
                 // Most lines are from a journal, where the host and the program follow.
                 let host = plain.firstWord
@@ -39,7 +41,8 @@ struct LineOrigin {
                 return entry
             } else if word.equals("|") || word.hasPrefix("[pod/") {
                 name(word.equals("|") ? words : (rest, length))
-                (plain, words) = (rest.dropFirst(length + 1), nil)
+                plain = rest.dropFirst(length + 1)
+                words = nil
             } else if word.isClock {
                 // The words before it were a date in another language.
                 words = nil
@@ -47,7 +50,8 @@ struct LineOrigin {
                 let start = words?.start ?? rest
                 if !word.isNumeric { words = (start, start.count - rest.count + length) }
             }
-            (previous, rest) = (word, rest.dropFirst(length + 1).withoutLeadingSpaces)
+            previous = word
+            rest = rest.dropFirst(length + 1).withoutLeadingSpaces
         }
         return plain
     }
@@ -56,7 +60,8 @@ struct LineOrigin {
     private mutating func readProgram(in text: Bytes, on host: Bytes) -> Bytes? {
         let word = text.firstWord
         guard !host.isEmpty, Self.isProgram(word), !host.equals("panic:") else { return nil }
-        (source, program) = (host, word.prefix(word.count - 1).before("["))
+        source = host
+        program = word.prefix(word.count - 1).before("[")
         process = word.after("[")?.number
         return text.dropFirst(word.count + 1)
     }

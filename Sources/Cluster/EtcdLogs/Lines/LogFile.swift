@@ -35,7 +35,8 @@ extension LogReader {
                     break
                 }
                 take(output[..<step.written])
-                (stream, rest) = (step.isComplete ? nil : current, rest.dropFirst(step.read))
+                stream = step.isComplete ? nil : current
+                rest = rest.dropFirst(step.read)
                 isFull = step.written == output.count && !step.isComplete
             }
             input = try Self.piece(of: file, path, isCancelled)
@@ -52,7 +53,8 @@ extension LogReader {
             var failure: Int32 = 0
             let piece = [UInt8](unsafeUninitializedCapacity: 1 << 18) { buffer, count in
                 let read = Glibc.read(file, buffer.baseAddress, 1 << 18)
-                (count, failure) = (max(read, 0), read < 0 ? errno : 0)
+                count = max(read, 0)
+                failure = read < 0 ? errno : 0
             }
             if failure == 0 { return piece }
             guard failure == EINTR || failure == EAGAIN else { throw FileProblem(path, "cannot be read", failure) }

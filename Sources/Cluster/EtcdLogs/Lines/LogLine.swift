@@ -89,7 +89,9 @@ struct LogLine {
         guard let start = bytes.has("{", at: 0) ? 0 : bytes.index(of: "{\"level\":") else { return false }
         let object = bytes.dropFirst(start)
         guard let level = object.field("\"level\":"), let text = object.field("\"msg\":") else { return false }
-        (fields, message, caller) = (object, text, object.field("\"caller\":") ?? caller)
+        fields = object
+        message = text
+        caller = object.field("\"caller\":") ?? caller
         isFatal = level.equals("fatal") || level.equals("panic")
         self.level = level[0] | 0x20
         ownTime = object.field("\"ts\":").flatMap { WrittenTime(dated: $0) ?? WrittenTime(epoch: $0) }
@@ -107,21 +109,27 @@ struct LogLine {
         if isRaft {
             // raft2026/12/28 18:11:58 INFO: MESSAGE
             isFatal = !rest.hasPrefix("INFO") && !rest.hasPrefix("WARN") && !rest.hasPrefix("DEBUG")
-            (writer, caller, message) = (.oldEtcd, Bytes("raft:"), isFatal ? rest : rest.after(": ") ?? rest)
+            writer = .oldEtcd
+            caller = Bytes("raft:")
+            message = isFatal ? rest : rest.after(": ") ?? rest
             if rest.hasPrefix("ERROR") { isFatal = false }
         } else if rest.dropFirst(1).hasPrefix(" | ") {
             // 2026-12-28 18:11:48.131605 W | PACKAGE: MESSAGE
             let text = rest.dropFirst(4)
             let package = text.before(" ")
-            (writer, isFatal) = (.oldEtcd, rest.has("C", at: 0))
-            (caller, message) =
-                package.has(":", at: package.count - 1) ? (package, text.dropFirst(package.count + 1)) : (caller, text)
+            writer = .oldEtcd
+            isFatal = rest.has("C", at: 0)
+            let hasCaller = package.has(":", at: package.count - 1)
+            if hasCaller { caller = package }
+            message = hasCaller ? text.dropFirst(package.count + 1) : text
         } else if bytes.has("\t", at: time.length) {
             // TIME, LEVEL, perhaps LOGGER, CALLER, MESSAGE and FIELDS, between tabs
             guard let text = rest.after(".go:")?.after("\t") else { return false }
-            (writer, isFatal) = (.etcd, rest.hasPrefix("fatal") || rest.hasPrefix("panic"))
+            writer = .etcd
+            isFatal = rest.hasPrefix("fatal") || rest.hasPrefix("panic")
             caller = rest.before(".go:").afterLast("\t") ?? caller
-            (message, fields) = (text.before("\t"), text.after("\t") ?? Bytes(""))
+            message = text.before("\t")
+            fields = text.after("\t") ?? Bytes("")
         } else {
             return false
         }
@@ -131,12 +139,16 @@ struct LogLine {
 
     private mutating func readBare(_ bytes: Bytes) {
         if Self.isOfRuntime(bytes) || isFlagError {
-            (writer, isFatal) = (.runtime, true)
+            writer = .runtime
+            isFatal = true
         } else if bytes.hasPrefix("time=\""), let text = bytes.after(" level=fatal msg=") {
             // k3s has etcd built in, so its end is that of etcd.
-            (writer, isFatal, message) = (.runtime, true, text)
+            writer = .runtime
+            isFatal = true
+            message = text
         } else if LogProcess.isServer(program) || bytes.hasPrefix("[WARNING] ") {
-            (writer, lacksLevel) = (.oldEtcd, true)
+            writer = .oldEtcd
+            lacksLevel = true
         } else if !program.isEmpty || bytes.hasPrefix("-- ") || Self.isOfKubernetes(bytes) {
             writer = .other
         }

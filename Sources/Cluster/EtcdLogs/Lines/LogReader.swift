@@ -124,7 +124,8 @@ package struct LogReader: Sendable {
     /// A log with the newest line first is read in pieces, each from its end. `MemberLog` puts the pieces in order.
     private mutating func readHeld() {
         let lines = file.held
-        (file.held, file.heldBytes) = ([], 0)
+        file.held = []
+        file.heldBytes = 0
         let isReversed = file.isNewestFirst ?? descend(lines)
         file.isNewestFirst = isReversed
         for line in isReversed ? lines.reversed() : lines { line.withUnsafeBufferPointer { readInOrder(Bytes($0)) } }
@@ -192,7 +193,8 @@ package struct LogReader: Sendable {
             file.processes.remove(at: oldest)
         }
         var process = LogProcess(line, in: file.record.source)
-        (process.offset, process.time) = (earlier?.offset, earlier?.time)
+        process.offset = earlier?.offset
+        process.time = earlier?.time
         file.processes.append(process)
         return file.processes.count - 1
     }
@@ -227,7 +229,8 @@ package struct LogReader: Sendable {
         let process = file.processes[index]
         let isEtcd = isLast ? process.isEtcd(isPresumed: file.isNamed && file.processes.count == 1) : process.isProven
         let ended = Array(process.ended.suffix(100)) + [process.stretch]
-        (file.processes[index].stretch, file.processes[index].ended) = (Stretch(), isEtcd ? [] : ended)
+        file.processes[index].stretch = Stretch()
+        file.processes[index].ended = isEtcd ? [] : ended
         for stretch in ended where isEtcd { addToMember(stretch, of: index) }
         if isLast, !isEtcd { file.record.ofOtherPrograms += process.lines }
     }
@@ -250,8 +253,7 @@ package struct LogReader: Sendable {
         file.processes[index].lastOfMember = run.last
         file.members.insert(member)
         let (first, last) = (Timestamp(milliseconds: run.first), Timestamp(milliseconds: run.last))
-        (file.record.first, file.record.last) = (
-            min(file.record.first ?? first, first), max(file.record.last ?? last, last)
-        )
+        file.record.first = min(file.record.first ?? first, first)
+        file.record.last = max(file.record.last ?? last, last)
     }
 }

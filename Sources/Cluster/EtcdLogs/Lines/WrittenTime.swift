@@ -15,13 +15,15 @@ struct WrittenTime {
         else { return nil }
         self.init(bytes, clockAt: 11, year: year, month: month, day: day)
         if bytes.has("Z", at: length) {
-            (hasZone, length) = (true, length + 1)
+            hasZone = true
+            length = length + 1
         } else if bytes.has("+", at: length) || bytes.has("-", at: length), let hours = bytes.digits(2, at: length + 1)
         {
             let colon = bytes.has(":", at: length + 3) ? 1 : 0
             let offset = Int64(hours * 60 + (bytes.digits(2, at: length + 3 + colon) ?? 0)) * 60_000
             milliseconds += bytes.has("+", at: length) ? -offset : offset
-            (hasZone, length) = (true, length + 5 + colon)
+            hasZone = true
+            length = length + 5 + colon
         }
     }
 
@@ -58,7 +60,9 @@ struct WrittenTime {
         var weight: Int64 = 100
         length += 1
         while let digit = bytes.digits(1, at: length) {
-            (milliseconds, weight, length) = (milliseconds + Int64(digit) * weight, weight / 10, length + 1)
+            milliseconds = milliseconds + Int64(digit) * weight
+            weight = weight / 10
+            length = length + 1
         }
     }
 

@@ -119,7 +119,10 @@ package struct Episode: Sendable, Equatable {
     package var detail = ""
 
     package init(first: Int64, last: Int64, worst: Double = 0, line: String = "") {
-        (self.first, self.last, self.worst, self.line) = (first, last, worst, line)
+        self.first = first
+        self.last = last
+        self.worst = worst
+        self.line = line
     }
 
     /// The usual gap between two episodes. etcd repeats some warnings only every 30 seconds.
@@ -132,8 +135,14 @@ package struct Episode: Sendable, Equatable {
     }
 
     mutating func join(_ other: Episode) {
-        (first, last, count) = (min(first, other.first), max(last, other.last), count + other.count)
-        if other.worst > worst || line.isEmpty { (worst, line, detail) = (other.worst, other.line, other.detail) }
+        first = min(first, other.first)
+        last = max(last, other.last)
+        count = count + other.count
+        if other.worst > worst || line.isEmpty {
+            worst = other.worst
+            line = other.line
+            detail = other.detail
+        }
     }
 }
 

@@ -32,9 +32,15 @@ package struct MemberLog: Sendable {
             prefix.isEmpty
             ? "the member in \(file.split(separator: "/").last ?? "")"
             : prefix.hasPrefix("[pod/") ? String(prefix.dropFirst(5).prefix { $0 != "/" }) : prefix
-        (files, ids, ownName) = ([number], stretch.id.map { [$0] } ?? [], stretch.name)
-        (episodes, others, elections) = (stretch.episodes, stretch.others, stretch.elections)
-        (urls, namesOfURLs, unsortedRuns) = (stretch.urls, stretch.namesOfURLs, stretch.run.map { [$0] } ?? [])
+        files = [number]
+        ids = stretch.id.map { [$0] } ?? []
+        ownName = stretch.name
+        episodes = stretch.episodes
+        others = stretch.others
+        elections = stretch.elections
+        urls = stretch.urls
+        namesOfURLs = stretch.namesOfURLs
+        unsortedRuns = stretch.run.map { [$0] } ?? []
     }
 
     /// etcd calls every member "default" that was given no name.
@@ -120,13 +126,19 @@ extension Run {
     }
 
     fileprivate mutating func add(_ next: Run) {
-        (last, served, version) = (max(last, next.last), served ?? next.served, version ?? next.version)
-        (hasStart, emptyStart, id) = (hasStart || next.hasStart, emptyStart ?? next.emptyStart, id ?? next.id)
+        last = max(last, next.last)
+        served = served ?? next.served
+        version = version ?? next.version
+        hasStart = hasStart || next.hasStart
+        emptyStart = emptyStart ?? next.emptyStart
+        id = id ?? next.id
         hasPeerListeners = hasPeerListeners || next.hasPeerListeners
         stages += next.stages.filter { !stages.contains($0) }
         errors = (errors + next.errors.filter { !errors.contains($0) }).suffix(12)
         if next.end != nil, end == nil || next.end == .outOfMemory {
-            (end, endTime, line) = (next.end, next.endTime, next.line)
+            end = next.end
+            endTime = next.endTime
+            line = next.line
         }
     }
 }

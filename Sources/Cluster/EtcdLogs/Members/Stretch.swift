@@ -99,7 +99,9 @@ struct Stretch: Sendable {
     /// Gives a time to lines that had none.
     mutating func move(to time: Int64) {
         guard var moved = run else { return }
-        (moved.first, moved.last, moved.endTime) = (time, time, time)
+        moved.first = time
+        moved.last = time
+        moved.endTime = time
         run = moved
     }
 

@@ -89,7 +89,8 @@ extension EtcdEndpoint {
     /// Whether nothing listens at this address of the host itself.
     fileprivate var isClosed: Bool {
         var hints = addrinfo()
-        (hints.ai_flags, hints.ai_socktype) = (AI_NUMERICHOST, Int32(SOCK_STREAM.rawValue))
+        hints.ai_flags = AI_NUMERICHOST
+        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
         var found: UnsafeMutablePointer<addrinfo>?
         guard getaddrinfo(host, "\(port)", &hints, &found) == 0, let address = found?.pointee else { return false }
         defer { freeaddrinfo(found) }

@@ -31,7 +31,9 @@ package struct NodeCluster: Sendable {
     package var settings: ClusterSettings {
         var settings = ClusterSettings()
         settings.endpoints = endpoints.compactMap { EndpointText(text: $0) }
-        (settings.trustedCaFile, settings.certFile, settings.keyFile) = (authority, certificate, key)
+        settings.trustedCaFile = authority
+        settings.certFile = certificate
+        settings.keyFile = key
         return settings
     }
 

@@ -52,7 +52,8 @@ package struct MemberSettings: Sendable {
 
     /// Reads the flags of any program, such as an API server.
     init(ofProgramIn path: String, _ host: HostFiles) throws(HostProblem) {
-        (self.path, self.host) = (path, host)
+        self.path = path
+        self.host = host
         try read(path)
     }
 
@@ -64,7 +65,8 @@ package struct MemberSettings: Sendable {
     }
 
     init(_ unit: SystemdUnit, path: String, _ host: HostFiles) throws(HostProblem) {
-        (self.path, self.host) = (path, host)
+        self.path = path
+        self.host = host
         take(unit)
         try complete()
     }

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import EtcdClient
@@ -34,7 +34,7 @@ extension EtcdctlLine {
     func showSnapshot(_ typed: TypedLine) async throws {
         let output = CommandOutput(typed.with(output: .silent))
         let address = try environment.backupAddress(snapshotFile())
-        let status = try await output.status(of: BackupSource(address, BackupReader(Places(output))))
+        let status = try await output.status(of: BackupSource(address, BackupReader(BackupStores(output))))
         if let error = status.error { throw ScriptForm.Failure(message: error.message) }
         let file = status.snapshot
         let cells = [String(file.hash, radix: 16), "\(file.revision)", "\(file.items)", EtcdctlText.size(file.size)]

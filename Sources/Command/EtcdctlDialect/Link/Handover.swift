@@ -144,9 +144,9 @@ package struct Handover: Sendable {
     private var speaksV3: Bool { ["", "3"].contains(environment["ETCDCTL_API"] ?? "") }
 
     /// The command that the words name, also on a line that the tool cannot parse.
-    private var spelling: Spelling? {
+    private var spelling: EtcdctlCommandSpec? {
         guard !typed.flags.contains("help"), !typed.words.isEmpty else { return nil }
-        return try? Spelling.named(by: typed.words, isScript: true)
+        return try? EtcdctlCommandSpec.named(by: typed.words, isScript: true)
     }
 
     private var isGuarded: Bool { spelling?.isGuarded ?? false }

@@ -23,7 +23,7 @@ package enum ScriptForm {
     ///
     /// - Parameter word: the first word of the command.
     package static func expectSupported(_ word: String?) throws {
-        guard word.map(Spelling.commandsOfScripts.contains) != true else { return }
+        guard word.map(EtcdctlCommandSpec.commandsOfScripts.contains) != true else { return }
         // A word after an unknown flag may be its value, such as a token.
         let name = word.flatMap { $0.wholeMatch(of: /[a-z-]{1,16}/) }.map { "the command \($0.output)" }
         throw Failure(message: "etcd-playbook does not support \(name ?? "this command line"); \(RealEtcdctl.advice)")
@@ -31,7 +31,7 @@ package enum ScriptForm {
 
     package static var help: String {
         let head = "This is etcd-playbook in the place of etcdctl. It has found no real etcdctl to hand over to."
-        let commands = Spelling.ofScripts.map { "  " + $0.usage }
+        let commands = EtcdctlCommandSpec.ofScripts.map { "  " + $0.usage }
         return ([head, "", "COMMANDS:"] + commands).joined(separator: "\n") + "\n"
     }
 

@@ -32,7 +32,7 @@ struct Reply: Sendable {
     /// The risk that a script has taken with a run that has succeeded; nil if there was none.
     var warning: @Sendable (RunRecord) -> String? = { _ in nil }
     /// The plain request, for a script whose step a guard has refused; nil if every refusal stands.
-    var request: Spelling.Request?
+    var request: EtcdctlCommandSpec.Request?
     /// Whether etcdctl prints the same in every format.
     var ignoresFormat = false
 

@@ -14,7 +14,10 @@ struct DirectRead {
 
     var isForScripts: Bool { printer.isForScripts }
 
-    init(_ client: EtcdClient, _ printer: KeyPrinter) { (self.client, self.printer) = (client, printer) }
+    init(_ client: EtcdClient, _ printer: KeyPrinter) {
+        self.client = client
+        self.printer = printer
+    }
 
     /// Prints keys page by page, all at one revision.
     func get(_ wanted: GetRequest) async throws {
@@ -38,7 +41,9 @@ struct DirectRead {
         while left > 0, let page = pages.request {
             guard try printer.flush() else { return }
             var request = wanted
-            (request.range, request.revision, request.limit) = (page.range, page.revision, min(page.limit, left))
+            request.range = page.range
+            request.revision = page.revision
+            request.limit = min(page.limit, left)
             do {
                 let response = try await read(request, maxBytes: page.limit > 1 ? 8 * Self.pageBytes : nil)
                 // The first request is for the whole range.
@@ -77,7 +82,9 @@ struct DirectRead {
     func watch(_ wanted: WatchRequest) async throws {
         var (printer, request, seen) = (printer, wanted, ResponseHeader?.none)
         // Notifications of progress keep the position of a quiet watch ahead of compactions.
-        (request.checksContinuity, request.createdNotify, request.progressNotify) = (true, true, true)
+        request.checksContinuity = true
+        request.createdNotify = true
+        request.progressNotify = true
         request.reportsPosition = true
         while true {
             do {

@@ -24,7 +24,10 @@ struct KeyPrinter {
     private var hasPairs = false
     private var hasSummarised = false
 
-    init(_ format: Format, _ output: CommandOutput) { (self.format, self.output) = (format, output) }
+    init(_ format: Format, _ output: CommandOutput) {
+        self.format = format
+        self.output = output
+    }
 
     var isForPeople: Bool { output.environment.outputIsTerminal && !isForScripts }
 

@@ -7,16 +7,22 @@ extension ConnectionFlags {
     package init(_ request: ConnectionRequest) {
         self.init(request.flags.mappingPaths(absolutePath))
         clusterFile = request.clusterFile.map(absolutePath)
-        (context, contextIsFixed) = (request.context?.name, request.context?.isFixed)
+        context = request.context?.name
+        contextIsFixed = request.context?.isFixed
     }
 
     /// The flags that give these settings.
     package init(_ flags: ConnectionSettings) {
         self.init()
-        (endpoints, statefulSet, forward) = (flags.endpoints, flags.statefulSet?.description, flags.forward)
-        (discoverySRV, discoverySRVName) = (flags.discovery?.domain, flags.discovery?.name)
-        (certFile, keyFile) = (flags.certificate?.certFile, flags.certificate?.keyFile)
-        (trustedCAFile, serverName) = (flags.trustedCAFile, flags.serverName)
+        endpoints = flags.endpoints
+        statefulSet = flags.statefulSet?.description
+        forward = flags.forward
+        discoverySRV = flags.discovery?.domain
+        discoverySRVName = flags.discovery?.name
+        certFile = flags.certificate?.certFile
+        keyFile = flags.certificate?.keyFile
+        trustedCAFile = flags.trustedCAFile
+        serverName = flags.serverName
         insecureSkipTLSVerify = flags.insecureSkipTLSVerify
         commandTimeout = flags.limits.requestTimeout.map { "\(PlaybookDuration($0))" }
         dialTimeout = flags.limits.dialTimeout.map { "\(PlaybookDuration($0))" }
@@ -27,11 +33,13 @@ extension ConnectionFlags {
     /// The settings to merge with those of other sources, without the login.
     package var settings: ConnectionSettings {
         var settings = ConnectionSettings()
-        (settings.endpoints, settings.forward) = (endpoints, forward)
+        settings.endpoints = endpoints
+        settings.forward = forward
         settings.statefulSet = statefulSet.flatMap(StatefulSetName.init)
         settings.discovery = discoverySRV.map { .init(domain: $0, name: discoverySRVName) }
         if certFile != nil || keyFile != nil { settings.certificate = .init(certFile: certFile, keyFile: keyFile) }
-        (settings.trustedCAFile, settings.serverName) = (trustedCAFile, serverName)
+        settings.trustedCAFile = trustedCAFile
+        settings.serverName = serverName
         settings.insecureSkipTLSVerify = insecureSkipTLSVerify
         settings.limits.requestTimeout = commandTimeout.flatMap { try? PlaybookDuration.parse(text: $0) }?.duration
         settings.limits.dialTimeout = dialTimeout.flatMap { try? PlaybookDuration.parse(text: $0) }?.duration

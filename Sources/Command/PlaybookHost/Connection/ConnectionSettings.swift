@@ -84,9 +84,9 @@ package struct ConnectionSettings: Sendable {
     package func over(_ weaker: ConnectionSettings) -> ConnectionSettings {
         var merged = self
         if !hasPlace {
-            (merged.endpoints, merged.discovery, merged.statefulSet) = (
-                weaker.endpoints, weaker.discovery, weaker.statefulSet
-            )
+            merged.endpoints = weaker.endpoints
+            merged.discovery = weaker.discovery
+            merged.statefulSet = weaker.statefulSet
         }
         // A command that was written for other endpoints or other pods would lead to those.
         var pods = statefulSet
@@ -134,8 +134,13 @@ package struct ConnectionSettings: Sendable {
         var settings = self
         settings.endpoints = rehearsal.endpoints
         settings.insecureTransport = true
-        (settings.discovery, settings.trustedCAFile, settings.certificate, settings.serverName) = (nil, nil, nil, nil)
-        (settings.insecureSkipTLSVerify, settings.statefulSet, settings.forward) = (nil, nil, nil)
+        settings.discovery = nil
+        settings.trustedCAFile = nil
+        settings.certificate = nil
+        settings.serverName = nil
+        settings.insecureSkipTLSVerify = nil
+        settings.statefulSet = nil
+        settings.forward = nil
         return settings
     }
 
@@ -245,7 +250,8 @@ extension ConnectionSettings {
         var configuration = further ?? EtcdConfiguration()
         configuration.learnerRetries = 12
         configuration.endpoints = discovery == nil ? endpoints ?? [Self.defaultEndpoint] : []
-        (configuration.discoverySRV, configuration.discoverySRVName) = (discovery?.domain, discovery?.name)
+        configuration.discoverySRV = discovery?.domain
+        configuration.discoverySRVName = discovery?.name
         configuration.insecureTransport = effectiveInsecureTransport
         configuration.trustedCAFile = try await PipedFiles.readable(trustedCAFile)
         configuration.certFile = try await PipedFiles.readable(certificate?.certFile)
@@ -285,7 +291,9 @@ extension ConnectionSettings {
     }
 
     private func addLogin(to configuration: inout EtcdConfiguration, _ secrets: SecretStore) async throws(StepFailure) {
-        (configuration.username, configuration.password, configuration.token) = (nil, nil, nil)
+        configuration.username = nil
+        configuration.password = nil
+        configuration.token = nil
         switch login {
         case .user(let name, let password)?:
             guard let password else { throw .noPassword(for: name) }

@@ -16,7 +16,8 @@ final class Forwards: PodForwards {
 
     /// - Parameter command: has the placeholders `{local}`, `{host}`, `{port}` and `{name}`.
     init(_ command: [String], to endpoints: [EtcdEndpoint], pods: StatefulSet? = nil, environment: [String: String]) {
-        (statefulSet, self.endpoints) = (pods, endpoints)
+        statefulSet = pods
+        self.endpoints = endpoints
         all = endpoints.map { Forward(command, to: $0, environment) }
         tasks = all.map { forward in Task { await forward.keepRunning() } }
     }
@@ -85,7 +86,11 @@ private final class Forward: Sendable {
     func count(_ change: Int) {
         known.withLock {
             $0.connections += change
-            if change > 0 { ($0.hasWorked, $0.hasFailed, $0.ends) = (true, false, 0) }
+            if change > 0 {
+                $0.hasWorked = true
+                $0.hasFailed = false
+                $0.ends = 0
+            }
         }
     }
 
@@ -94,7 +99,10 @@ private final class Forward: Sendable {
     /// Returns whether it has worked until now.
     func noteFailure() -> Bool {
         known.withLock { known in
-            defer { (known.hasFailed, known.hasWorked) = (true, false) }
+            defer {
+                known.hasFailed = true
+                known.hasWorked = false
+            }
             return known.hasWorked
         }
     }
@@ -137,7 +145,8 @@ private final class Forward: Sendable {
             "/bin/sh", keeper + words.map { $0.replacing("{local}", with: "\(port)") }, environment: environment,
             errors: output.path)
         // sudo remembers a password only for the terminal in which it was typed.
-        (launch.deathSignal, launch.hasTerminal) = (SIGTERM, words.contains { $0.contains(/\b(sudo|doas)\b/) })
+        launch.deathSignal = SIGTERM
+        launch.hasTerminal = words.contains { $0.contains(/\b(sudo|doas)\b/) }
         let (child, start) = (try await ChildProcess.start(launch), ContinuousClock.now)
         known.withLock { $0.output = output }
         var (wasOpen, isUseless) = (false, false)
@@ -145,7 +154,10 @@ private final class Forward: Sendable {
             let age = start.duration(to: .now)
             if let host = Self.listener(on: port) {
                 isUseless = known.withLock { known in
-                    if !wasOpen { (known.state, known.hasFailed) = (.open(host: host, port: port), false) }
+                    if !wasOpen {
+                        known.state = .open(host: host, port: port)
+                        known.hasFailed = false
+                    }
                     // It keeps running during the pause, because only the member may be down.
                     return known.hasFailed && known.connections == 0 && age > .seconds(4 << min(known.ends, 3))
                 }
@@ -177,7 +189,8 @@ private final class Forward: Sendable {
         let file = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         defer { close(file) }
         var (address, size) = (sockaddr_in(), socklen_t(MemoryLayout<sockaddr_in>.size))
-        (address.sin_family, address.sin_addr.s_addr) = (sa_family_t(AF_INET), inet_addr("127.0.0.1"))
+        address.sin_family = sa_family_t(AF_INET)
+        address.sin_addr.s_addr = inet_addr("127.0.0.1")
         withUnsafeMutablePointer(to: &address) { pointer in
             pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
                 if bind(file, $0, size) == 0 { getsockname(file, $0, &size) }

@@ -19,7 +19,8 @@ struct OperatorLogin {
         _ request: PlaybookRequest, _ variables: ConnectionSettings, for own: ConnectionSettings,
         _ environment: HostEnvironment
     ) throws(StepFailure) {
-        (flags, self.variables) = (request.connection.flags, variables)
+        flags = request.connection.flags
+        self.variables = variables
         let isNamed = !own.hasPlace || flags.hasPlace || own.isAmong(variables)
         let reason = isNamed ? nil : Self.reasonToHoldBack(request, environment, isSameCluster: own.overlaps(variables))
         isSent = reason == nil
@@ -31,7 +32,8 @@ struct OperatorLogin {
         if let source {
             warnings.append("the credentials from \(source) are not sent, because \(reason); \(nameEndpoints)")
         }
-        (flags.login, self.variables.login) = (nil, nil)
+        flags.login = nil
+        self.variables.login = nil
         if case .user(_, password: nil)? = own.login, environment["ETCDCTL_PASSWORD"] != nil {
             throw .passwordNotSent("ETCDCTL_PASSWORD", because: reason)
         }

@@ -99,12 +99,14 @@ package struct SignalSeries: Sendable {
     /// What a signal that arrived at `moment` means.
     package mutating func note(_ number: Int32, at moment: ContinuousClock.Instant) -> Meaning {
         guard let latest else {
-            (self.number, self.latest) = (number, moment)
+            self.number = number
+            self.latest = moment
             return .first
         }
         guard !isOver, latest.duration(to: moment) >= Self.echo else { return .echo }
         if self.number == SIGINT, number == SIGTERM, !hasFollowUp {
-            (hasFollowUp, self.latest) = (true, moment)
+            hasFollowUp = true
+            self.latest = moment
             return .echo
         }
         isOver = true

@@ -117,7 +117,10 @@ package final class JournalFile: Journal {
         await withCheckedContinuation { continuation in
             queue.async { [self] in
                 let wasSeen = state.withLock { state in
-                    defer { (state.temporary, state.isNew) = (nil, false) }
+                    defer {
+                        state.temporary = nil
+                        state.isNew = false
+                    }
                     return state.isNew && unlink(state.temporary ?? path) == 0 && state.temporary == nil
                 }
                 // Sync the folder, so that the deleted journal does not return after a power failure and be resumed.
@@ -204,7 +207,8 @@ package final class JournalFile: Journal {
         state.withLock { state in
             if let temporary = state.temporary { unlink(temporary) }
             if state.descriptor >= 0 { unlockAndClose(state.descriptor) }
-            (state.temporary, state.descriptor) = (nil, -1)
+            state.temporary = nil
+            state.descriptor = -1
         }
     }
 

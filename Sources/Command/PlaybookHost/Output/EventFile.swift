@@ -60,7 +60,7 @@ package final class EventFile: Sendable {
         await withTaskGroup(of: Bool.self) { group in
             group.addTask { await self.drained() }
             group.addTask {
-                try? await Task.sleep(for: Self.patience)
+                try? await Task.sleep(for: Self.timeout)
                 return false
             }
             let isDone = await group.next() ?? false
@@ -99,5 +99,5 @@ package final class EventFile: Sendable {
     private func note(_ problem: FileProblem) { state.withLock { $0.problem = $0.problem ?? problem } }
 
     private static let mostWaiting = 50_000
-    private static let patience = Duration.seconds(5)
+    private static let timeout = Duration.seconds(5)
 }

@@ -16,7 +16,10 @@ package struct FoundPlaybooks: Sendable {
     package init(_ path: String) throws(SessionFailure) {
         if path != "-", isFolder(path) { add(path.hasSuffix("/") ? path : path + "/", isTop: true) }
         // Without any playbook, the findings say what the files lack.
-        if own.isEmpty, nested.isEmpty { (own, others) = (try PlaybookFiles.expand(path), []) }
+        if own.isEmpty, nested.isEmpty {
+            own = try PlaybookFiles.expand(path)
+            others = []
+        }
     }
 
     private mutating func add(_ folder: String, isTop: Bool) {

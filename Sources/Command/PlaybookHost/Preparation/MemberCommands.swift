@@ -43,7 +43,10 @@ struct MemberCommands: MemberControl {
                 words.first ?? "", Array(words.dropFirst()), environment: environment.merging(variables) { $1 },
                 output: output.path, errors: output.path)
             launch.isIndependent = true
-            if hasPipes { (launch.input, launch.output) = (.pipe, .pipe) }
+            if hasPipes {
+                launch.input = .pipe
+                launch.output = .pipe
+            }
             return Running(child: try await ChildProcess.start(launch), output: output, redactor: redactor)
         } catch {
             let hasSpaces = words.first?.contains(" ") == true

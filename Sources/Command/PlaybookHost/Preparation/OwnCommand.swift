@@ -47,10 +47,14 @@ package final class OwnCommand: Sendable {
         _ arguments: [String], line: (@Sendable (String) -> Void)?
     ) async -> Result<Ended, FileProblem> {
         var launch = ChildLaunch(collecting: program, arguments, environment: nil)
-        (launch.name, launch.ownGroup) = ("etcd-playbook", false)
+        launch.name = "etcd-playbook"
+        launch.ownGroup = false
         // If this process is killed, the run stops at its next safe point.
         launch.deathSignal = SIGTERM
-        if line == nil { (launch.input, launch.errors) = (.inherited, .inherited) }
+        if line == nil {
+            launch.input = .inherited
+            launch.errors = .inherited
+        }
         let child: ChildProcess
         do throws(FileProblem) { child = try await .start(launch) } catch {
             return .failure(FileProblem("etcd-playbook", "cannot be started again for another cluster", error.code))

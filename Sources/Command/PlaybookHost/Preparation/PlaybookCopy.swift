@@ -47,7 +47,11 @@ package struct PlaybookCopy: Sendable, Codable {
         included = files.dropFirst().map { file in
             Included(name: file.name, text: String(decoding: Data(base64Encoded: file.base64) ?? Data(), as: UTF8.self))
         }
-        if let known = files[0].seal { (playbookCopy, seal, originals) = (2, known, files.map { $0.original ?? "" }) }
+        if let known = files[0].seal {
+            playbookCopy = 2
+            seal = known
+            originals = files.map { $0.original ?? "" }
+        }
         add(templates)
     }
 

@@ -52,10 +52,10 @@ package struct SourceSecrets {
     }
 
     private mutating func hideAgeKeys(_ source: SourceText) -> SourceText {
-        let places = AgeSecrets.places(in: source.text)
-        guard !places.isEmpty else { return source }
+        let ranges = AgeSecrets.ranges(in: source.text)
+        guard !ranges.isEmpty else { return source }
         var bytes = Array(source.text.utf8)
-        for place in places {
+        for place in ranges {
             ageKeys.append(String(decoding: bytes[place], as: UTF8.self).lowercased())
             for index in place { bytes[index] = UInt8(ascii: "*") }
         }
@@ -130,10 +130,14 @@ private struct OpenValue {
             let isInside = quote != nil || start > column || start == line.count
             if isInside, quote == nil, Self.namesReference(line[start...]) { return Self.logins(in: line) }
             if isInside, !Self.isReference(line[start...]) {
-                if let quote, line.contains(quote) { (self.column, self.quote) = (nil, nil) }
+                if let quote, line.contains(quote) {
+                    self.column = nil
+                    self.quote = nil
+                }
                 return [start..<line.count]
             }
-            (self.column, quote) = (nil, nil)
+            self.column = nil
+            quote = nil
         }
         guard let (key, value) = Self.secretKey(in: line) else { return Self.logins(in: line) }
         let rest = line[value...]

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 package import ClusterBackup
 import ClusterReading
 import EtcdClient
@@ -25,7 +25,9 @@ package struct CopySource: Sendable {
     package var allowsMassDeletion = false
 
     package init(_ backup: BackupSource?, members: Int?, etcd: String?) {
-        (self.backup, self.members, self.etcd) = (backup, members, etcd)
+        self.backup = backup
+        self.members = members
+        self.etcd = etcd
     }
 
     var name: String { backup?.name ?? "the cluster" }
@@ -101,10 +103,11 @@ private struct CopyMaking {
             if let choice = backup.choice { return (backup, choice.time) }
             return (
                 backup,
-                Timestamp(milliseconds: try await place.reader.places.identity(of: place.address.withoutSlash).taken)
+                Timestamp(milliseconds: try await place.reader.stores.identity(of: place.address.withoutSlash).taken)
             )
         }
-        (record.snapshot, record.written) = (backup.name, taken)
+        record.snapshot = backup.name
+        record.written = taken
         record.age = max(0, (Timestamp.now().milliseconds - taken.milliseconds) / 1000)
         if let choice = backup.choice {
             if choice.moment == nil {
@@ -130,7 +133,8 @@ private struct CopyMaking {
             let (backup, voters, _) = try await OpenedBackup.download(client, display) { [progress] in
                 progress.take(.progress(step: 0, $0))
             }
-            (source.members, record.snapshot) = (source.members ?? voters, backup.name)
+            source.members = source.members ?? voters
+            record.snapshot = backup.name
             return backup
         } catch { throw SessionFailure(writing: error) }
     }

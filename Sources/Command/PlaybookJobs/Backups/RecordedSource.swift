@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 package import ClusterBackup
 import ClusterReading
 import EtcdSnapshot
@@ -12,7 +12,7 @@ import YAMLSyntax
 extension CommandOutput {
     /// Reads what `plan --against` names: the file of a recorded state, or a backup.
     package func recordedState(_ source: BackupSource) async throws(SessionFailure) -> RecordedState {
-        if let path = source.reader.places.path(of: source.address), !isFolder(path) {
+        if let path = source.reader.stores.path(of: source.address), !isFolder(path) {
             guard let start = try? YAMLFile.readPiece(path, at: 0, count: 4096).bytes else {
                 throw SessionFailure(
                     .inputMissing, "\(source.name) does not exist, or cannot be read",
@@ -32,7 +32,7 @@ extension CommandOutput {
             let taken =
                 if let choice = backup.choice { choice.time } else {
                     Timestamp(
-                        milliseconds: try await source.reader.places.identity(of: source.address.withoutSlash).taken)
+                        milliseconds: try await source.reader.stores.identity(of: source.address.withoutSlash).taken)
                 }
             return try await RecordedState(backup, taken: taken)
         }

@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 import ClusterBackup
 package import ClusterReading
 package import EtcdSnapshot

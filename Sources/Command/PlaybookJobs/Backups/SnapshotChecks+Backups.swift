@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 package import ClusterBackup
 package import PlaybookHost
 package import PlaybookRecord

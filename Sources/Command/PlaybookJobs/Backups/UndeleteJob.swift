@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 package import ClusterBackup
 import ClusterReading
 package import EtcdClient
@@ -37,7 +37,9 @@ package struct UndeleteJob: Sendable {
 
     package init(keys: [String], prefix: String?, _ output: CommandOutput) {
         selection = keys.isEmpty ? KeySelection(prefix: prefix ?? "") : KeySelection(keys: keys)
-        (namesKeys, name, self.output) = (!keys.isEmpty, prefix ?? keys.joined(separator: " "), output)
+        namesKeys = !keys.isEmpty
+        name = prefix ?? keys.joined(separator: " ")
+        self.output = output
         connection = Array((output.invocation.connection ?? []).joined())
     }
 
@@ -58,10 +60,12 @@ package struct UndeleteJob: Sendable {
         _ client: EtcdClient, _ outputs: PlaybookJob.Outputs, _ state: JobState, request: (String) -> PlaybookRequest
     ) async throws(SessionFailure) -> Int32 {
         var search = LostKeysSearch(client, for: selection, in: from, output)
-        (search.namesKeys, search.overwrites, search.keepsLeases, search.since) = (
-            namesKeys, overwrites, keepsLeases, since
-        )
-        (search.revision, search.incident) = (revision, incident)
+        search.namesKeys = namesKeys
+        search.overwrites = overwrites
+        search.keepsLeases = keepsLeases
+        search.since = since
+        search.revision = revision
+        search.incident = incident
         var found = try await output.untilStopped { [search] () async throws(SessionFailure) in
             try await SessionFailure.ofStep(search.run)
         }
@@ -194,7 +198,10 @@ package struct UndeleteJob: Sendable {
         -> FailureRecord?
     {
         var (keys, needsAll) = (Set(chosen.prefix(1000).map(\.loss.key)), false)
-        if case .keys(let named) = selection { (keys, needsAll) = (Set(named), true) }
+        if case .keys(let named) = selection {
+            keys = Set(named)
+            needsAll = true
+        }
         let tried = chosen + found.entries.filter { $0.leftOut == .exists }
         let leaseless = leftOutForLease(chosen, by: run)
         var gone = await absent(keys, client) ?? keys.subtracting(tried.map(\.loss.key))

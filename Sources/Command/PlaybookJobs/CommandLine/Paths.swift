@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 package import PlaybookHost
 import PlaybookLanguage
 

@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 package import ClusterBackup
 import ClusterReading
 package import EtcdClient
@@ -100,7 +100,7 @@ extension CommandOutput: WorkDisplay {
     }
 }
 
-extension Places {
+extension BackupStores {
     /// The places of a command.
     package convenience init(_ output: CommandOutput) {
         var choices = StoreChoices()

@@ -85,7 +85,8 @@ package struct CommandOutput: Sendable {
             isASCII: environment.isASCII,
             width: min(console.columns ?? 100, 100), tableWidth: min(console.columns ?? 80, 100),
             wrapsResult: isTerminal, isVerbose: isVerbose)
-        (style.invocation, style.isBrief) = (invocation.redacted(by: redactor), isAnswer && !isVerbose)
+        style.invocation = invocation.redacted(by: redactor)
+        style.isBrief = isAnswer && !isVerbose
         return style
     }
 

@@ -11,7 +11,10 @@ package struct ReportTarget: Sendable {
     package var format: ReportFormat
     package var path: String
 
-    package init(format: ReportFormat, path: String) { (self.format, self.path) = (format, path) }
+    package init(format: ReportFormat, path: String) {
+        self.format = format
+        self.path = path
+    }
 }
 
 /// The files of `--report`. They are opened with temporary names before any change, and get their final names at the

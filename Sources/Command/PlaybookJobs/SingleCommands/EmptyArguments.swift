@@ -48,7 +48,8 @@ struct EmptyArguments {
         // In a playbook, this action selects every key with an empty prefix.
         if action == "restore-keys", let index = given.firstIndex(where: { $0.name == "all-keys" && $0.text == "true" })
         {
-            (arguments[index].name, arguments[index].text) = ("prefix", "")
+            arguments[index].name = "prefix"
+            arguments[index].text = ""
         }
     }
 

@@ -13,7 +13,9 @@ package enum GuardManual {
         }
 
         init(_ name: String, _ checks: String, override: String? = nil) {
-            (self.name, self.checks, self.override) = (name, checks, override)
+            self.name = name
+            self.checks = checks
+            self.override = override
         }
 
         /// The changes before which it is checked.

@@ -20,7 +20,8 @@ package struct ReportStyle: Sendable, Hashable {
         usesColour: Bool = false, isASCII: Bool = false, width: Int = 100, tableWidth: Int = 80,
         wrapsResult: Bool = false, isVerbose: Bool = false
     ) {
-        (self.wrapsResult, self.isVerbose) = (wrapsResult, isVerbose)
+        self.wrapsResult = wrapsResult
+        self.isVerbose = isVerbose
         self.tableWidth = max(tableWidth, 40)
         self.usesColour = usesColour
         self.isASCII = isASCII

@@ -120,7 +120,8 @@ private struct ClusterRow {
         if let usage = cluster.usage { add(Page(usage)) }
         if let lock = cluster.lock {
             parts = Page(lock).parts
-            (word, details) = (lock.isHeld ? "locked" : "not locked", lock.holder?.words ?? "")
+            word = lock.isHeld ? "locked" : "not locked"
+            details = lock.holder?.words ?? ""
         }
         guard let error = cluster.error ?? cluster.report?.error ?? cluster.health?.error ?? cluster.upgrade?.error
         else { return }
@@ -130,12 +131,14 @@ private struct ClusterRow {
     }
 
     private mutating func add(_ page: Page) {
-        (word, details) = (page.result?.word ?? word, page.result?.details.joined(separator: "; ") ?? "")
+        word = page.result?.word ?? word
+        details = page.result?.details.joined(separator: "; ") ?? ""
         parts = page.parts
     }
 
     private mutating func add(_ report: RunRecord) {
-        (word, parts) = (report.verdict.rawValue, [.report(report)])
+        word = report.verdict.rawValue
+        parts = [.report(report)]
         causes = report.error != nil ? [] : report.steps.filter { $0.status == .failed }.compactMap(\.error?.message)
         // In the report of another process, a note is only a text, which may repeat an entry.
         let all = (report.warnings + report.steps.flatMap(\.notes).filter(\.isWarning)).map(\.text)
@@ -147,7 +150,10 @@ private struct ClusterRow {
             return
         }
         entries = report.alerts
-        if report.verdict == .done, !entries.isEmpty { (word, tone) = (Ending.words(report), .doubtful) }
+        if report.verdict == .done, !entries.isEmpty {
+            word = Ending.words(report)
+            tone = .doubtful
+        }
         let changed = report.steps.count(where: \.changed)
         run = report.run.id
         details =

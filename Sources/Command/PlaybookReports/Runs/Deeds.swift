@@ -7,7 +7,10 @@ struct Deeds {
         var words: String
         var noun: String?
 
-        init(_ words: String, _ noun: String? = nil) { (self.words, self.noun) = (words, noun) }
+        init(_ words: String, _ noun: String? = nil) {
+            self.words = words
+            self.noun = noun
+        }
     }
 
     private let record: RunRecord

@@ -194,7 +194,8 @@ struct ShownOutput {
                 }
             }
         }
-        (title, content) = ("found", .command(lines + [rest].compactMap(\.self)))
+        title = "found"
+        content = .command(lines + [rest].compactMap(\.self))
     }
 
     init(_ output: RecordedOutput, isWhole: Bool = false) {
@@ -280,7 +281,10 @@ struct StepTree {
         struct List: Hashable {
             var parent: Int?
             var section: StepRecord.Section?
-            init(_ step: StepRecord) { (parent, section) = (step.parent, step.section) }
+            init(_ step: StepRecord) {
+                parent = step.parent
+                section = step.section
+            }
         }
         var last: [List: Int] = [:]
         for shown in steps where shown.step.status != .notReached { last[List(shown.step)] = shown.index }

@@ -1,5 +1,5 @@
 import ArgumentParser
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterReading
 import EtcdClient
@@ -109,12 +109,12 @@ struct FollowCommand: ClusterCommand {
         do throws(SessionFailure) {
             let client = try await typed.connection.client(output)
             defer { client.close() }
-            let follower = try await follower(client, output)
+            let continuousBackup = try await continuousBackup(client, output)
             let (result, _) = await Signals.cancelling(first: { _ in }, second: { _ in }) {
                 () async -> Result<Void, StepFailure> in
                 do throws(StepFailure) {
-                    try await writingMetrics(follower, output) { () async throws(StepFailure) in
-                        try await follower.run()
+                    try await writingMetrics(continuousBackup, output) { () async throws(StepFailure) in
+                        try await continuousBackup.run()
                     }
                     return .success(())
                 } catch { return .failure(error) }
@@ -127,9 +127,11 @@ struct FollowCommand: ClusterCommand {
         }
     }
 
-    private func follower(_ client: EtcdClient, _ output: CommandOutput) async throws(SessionFailure) -> Follower {
-        let (place, places) = (BackupAddress(to), Places(output))
-        var settings = Follower.Settings()
+    private func continuousBackup(_ client: EtcdClient, _ output: CommandOutput) async throws(SessionFailure)
+        -> ContinuousBackup
+    {
+        let (place, stores) = (BackupAddress(to), BackupStores(output))
+        var settings = ContinuousBackup.Settings()
         settings.encoding = BackupEncoding(
             compresses: true, recipients: encryptFor.compactMap { AgeRecipient($0) })
         settings.interval = interval.duration
@@ -141,8 +143,9 @@ struct FollowCommand: ClusterCommand {
         }
         let folder = try state.folder(output).parent
         do throws(StepFailure) {
-            let own = try await FollowerFolder.open(below: folder, for: place, places)
-            return Follower(try await LiveCluster(client), to: place, places, own, settings) { text, isProblem in
+            let own = try await ContinuousBackupFolder.open(below: folder, for: place, stores)
+            return ContinuousBackup(try await LiveCluster(client), to: place, stores, own, settings) {
+                text, isProblem in
                 output.log("\(Timestamp.now()) \(text)", isProblem: isProblem)
             }
         } catch { throw SessionFailure(error) }
@@ -150,14 +153,15 @@ struct FollowCommand: ClusterCommand {
 
     /// Writes the metrics while `body` runs.
     private func writingMetrics(
-        _ follower: Follower, _ output: CommandOutput, _ body: @Sendable () async throws(StepFailure) -> Void
+        _ continuousBackup: ContinuousBackup, _ output: CommandOutput,
+        _ body: @Sendable () async throws(StepFailure) -> Void
     ) async throws(StepFailure) {
         guard let metrics else { return try await body() }
         let writing = Task {
             while !Task.isCancelled {
                 do throws(FileProblem) {
                     let file = try await AtomicFile.create(metrics, replacing: true, .everyone)
-                    try await file.write(Array(FollowerFigures(follower.status, place: to).text.utf8))
+                    try await file.write(Array(ContinuousBackupFigures(continuousBackup.status, place: to).text.utf8))
                     try await file.commit()
                 } catch { output.log("\(Timestamp.now()) the metrics \(error)", isProblem: true) }
                 try? await Task.sleep(for: .seconds(10))
@@ -168,8 +172,8 @@ struct FollowCommand: ClusterCommand {
     }
 }
 
-extension FollowerFigures {
-    fileprivate init(_ status: Follower.Status, place: String) {
+extension ContinuousBackupFigures {
+    fileprivate init(_ status: ContinuousBackup.Status, place: String) {
         self.init(
             place: place, storedUntil: status.restorableUntil?.milliseconds, snapshot: status.snapshot?.milliseconds,
             behind: max(status.clusterRevision - status.revision, 0), waiting: status.waiting, bytes: status.bytes,

@@ -1,5 +1,5 @@
 import ArgumentParser
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import PlaybookHost
 import PlaybookJobs
@@ -41,7 +41,7 @@ struct SnapshotListCommand: ReportingCommand {
     static let pathOperands = 1
 
     func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> MomentsRecord {
-        let source = BackupSource(place, BackupReader(Places(output)))
+        let source = BackupSource(place, BackupReader(BackupStores(output)))
         let start = Timestamp.now()
         var record = try await output.showing("Listing \(place)") { () throws(SessionFailure) in
             try await SessionFailure.wrapping { () async throws(BackupProblem) in try await MomentsRecord(source) }
@@ -132,7 +132,7 @@ struct SnapshotChangesCommand: ReportingCommand {
     func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> KeyChangesRecord {
         let reader = try backups.reader(output)
         return try await SessionFailure.wrapping { () async throws(BackupProblem) in
-            guard let followed = try await FollowedPlace(BackupAddress(place), reader.places) else {
+            guard let followed = try await ContinuousBackupStore(BackupAddress(place), reader.stores) else {
                 throw BackupProblem(
                     .missing, "\(place) contains no continuous backup from etcd-playbook follow",
                     advice:

@@ -88,7 +88,6 @@ struct RehearseCommand: ClusterCommand {
         let output = CommandOutput(typed)
         var request = playbook.request(file, typed)
         request.source.findBuiltIn(output)
-        request.source.findBuiltIn(output)
         request.isOnlyRehearsed = true
         request.connection.clusterFile = typed.connection.flags.clusterFile
         var source: CopySource

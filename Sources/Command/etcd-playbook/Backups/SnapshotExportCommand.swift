@@ -1,5 +1,5 @@
 import ArgumentParser
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterReading
 import EtcdSnapshot
@@ -63,9 +63,9 @@ struct SnapshotExportCommand: ReportingCommand {
 
     func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> KeyExportRecord {
         let source = try backups.source(file, output)
-        let (address, places, help) = (BackupAddress(new: to), source.reader.places, "specify another file with --to")
+        let (address, stores, help) = (BackupAddress(new: to), source.reader.stores, "specify another file with --to")
         let backup = try await output.openExactly(source)
-        do throws(BackupProblem) { try await places.check(address, replacing: false) } catch {
+        do throws(BackupProblem) { try await stores.check(address, replacing: false) } catch {
             throw SessionFailure(writing: StepFailure(error), help: help)
         }
         let selection = key.isEmpty ? KeySelection(prefix: prefix ?? "") : KeySelection(keys: key)
@@ -83,7 +83,7 @@ struct SnapshotExportCommand: ReportingCommand {
                 help: "etcd-playbook usage \(file) shows which keys the snapshot contains")
         }
         do throws(StepFailure) {
-            try await places.write(address, replacing: false) { writer async throws(StepFailure) in
+            try await stores.write(address, replacing: false) { writer async throws(StepFailure) in
                 var file = KeyFileWriter(writer, isYAML: KeyFileWriter.isYAML(to))
                 try await keys.eachPart { pairs async throws(StepFailure) in try await file.write(pairs) }
                 try await file.finish()

@@ -1,5 +1,5 @@
 import ArgumentParser
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import EtcdSnapshot
 import MemberHost
@@ -158,9 +158,14 @@ struct RestoredMemberOptions: ParsableArguments {
     /// What to restore, with the options for the data.
     func request(_ flags: RestoreFlags) throws(SnapshotError) -> RestoreRequest {
         var request = RestoreRequest()
-        (request.initialCluster, request.token, request.name) = (initialCluster, initialClusterToken, name)
-        (request.restoresAll, request.data, request.wal) = (allMembers, dataDir, walDir)
-        (request.rise, request.options) = (flags.bumpRevision?.rise, flags.options)
+        request.initialCluster = initialCluster
+        request.token = initialClusterToken
+        request.name = name
+        request.restoresAll = allMembers
+        request.data = dataDir
+        request.wal = walDir
+        request.bump = flags.bumpRevision?.bump
+        request.options = flags.options
         if initialCluster == nil, initialAdvertisePeerUrls == RestoreRequest.defaultPeerURL {
             request.initialCluster = RestoreRequest.defaultCluster
         }
@@ -211,7 +216,7 @@ struct RestoreFlags: ParsableArguments {
     var initialMemoryMapSize: UInt64?
 
     func validate() throws {
-        switch bumpRevision?.rise {
+        switch bumpRevision?.bump {
         case .by(let number):
             guard markCompacted == (number > 0) else {
                 throw ValidationError("use --bump-revision NUMBER and --mark-compacted together")
@@ -233,14 +238,14 @@ struct RestoreFlags: ParsableArguments {
 
 /// The value of `--bump-revision`.
 struct RevisionOption: ExpressibleByArgument {
-    let rise: RestoreRequest.Rise
+    let bump: RestoreRequest.Bump
 
     init?(argument: String) {
         if argument == "auto" {
-            rise = .automatic
+            bump = .automatic
         } else {
             guard let number = Int64(argument), number >= 0 else { return nil }
-            rise = .by(number)
+            bump = .by(number)
         }
     }
 

@@ -1,5 +1,5 @@
 import ArgumentParser
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import PlaybookHost
 import PlaybookJobs

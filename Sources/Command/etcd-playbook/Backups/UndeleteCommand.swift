@@ -161,14 +161,17 @@ struct UndeleteCommand: ClusterCommand {
             // The printed commands must also work with --yes.
             if let context, context.isFoundOnNode { output.invocation.connection?.append(["--context", context.name]) }
             var job = UndeleteJob(keys: keys, prefix: prefix, output)
-            (job.from, job.keyFile) = (
-                from.map { BackupSource($0, at: backups.moment, reader) }, backups.decryption.keyFile
-            )
-            (job.since, job.overwrites, job.keepsLeases) = (since, overwrite, leases)
+            job.from = from.map { BackupSource($0, at: backups.moment, reader) }
+            job.keyFile = backups.decryption.keyFile
+            job.since = since
+            job.overwrites = overwrite
+            job.keepsLeases = leases
             job.incident = incident
             job.makesPermanent = permanent
             if from == nil { job.revision = backups.revision }
-            (job.isConfirmed, job.onlyPlans, job.limit) = (yes, dryRun, limit)
+            job.isConfirmed = yes
+            job.onlyPlans = dryRun
+            job.limit = limit
             let client = try await typed.connection.client(output, readsOnly: !yes, flags: flags)
             defer { client.close() }
             code = try await job.run(client, typed.output.ofRun, state.value) { path in

@@ -72,7 +72,8 @@ struct CheckUpgradeCommand: ClusterCommand {
         let output = try await several.endCommand(typed) {
             plan, output, cluster throws(SessionFailure) in
             let record = try await check(plan, output).record
-            (cluster.upgrade, cluster.exitCode) = (record, record.exitCode)
+            cluster.upgrade = record
+            cluster.exitCode = record.exitCode
         }
         let record: UpgradeRecord
         var members: [MemberReference] = []
@@ -101,7 +102,8 @@ struct CheckUpgradeCommand: ClusterCommand {
             guard let target else { throw StepFailure(.failed, "there is no target version to check against") }
             let facts = try await output.showing("Checking the members") { () throws(StepFailure) in
                 var facts = try await UpgradeFacts.read(reader.view(), to: target, reader)
-                (facts.distribution, facts.local) = (distribution, output.environment.member)
+                facts.distribution = distribution
+                facts.local = output.environment.member
                 try await facts.complete(reader)
                 return facts
             }

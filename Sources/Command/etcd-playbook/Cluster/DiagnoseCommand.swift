@@ -99,7 +99,8 @@ struct DiagnoseCommand: ReportingCommand, ClusterCommand {
         let output = try await several.endCommand(typed) {
             plan, output, cluster throws(SessionFailure) in
             let record = try await record(plan, output)
-            (cluster.diagnosis, cluster.exitCode) = (record, record.exitCode)
+            cluster.diagnosis = record
+            cluster.exitCode = record.exitCode
         }
         try await report(typed, to: output)
     }
@@ -120,8 +121,11 @@ struct DiagnoseCommand: ReportingCommand, ClusterCommand {
         let client = try await plan.client(output)
         defer { client.close() }
         var job = DiagnoseJob(output)
-        (job.settingsFile, job.isOfThisHost, job.logs) = (etcdConfig, plan.announcement != nil, logs)
-        (job.length, job.metrics) = (length?.duration ?? job.length, (try? metricsEndpoints) ?? [])
+        job.settingsFile = etcdConfig
+        job.isOfThisHost = plan.announcement != nil
+        job.logs = logs
+        job.length = length?.duration ?? job.length
+        job.metrics = (try? metricsEndpoints) ?? []
         job.hasEndpoints = plan.settings.hasPlace
         var record = try await job.run(client)
         record.findings.offerCommands(in: plan.contextName)

@@ -42,7 +42,8 @@ struct HealthCommand: ClusterCommand {
         let output = try await several.endCommand(typed) {
             plan, output, cluster throws(SessionFailure) in
             let record = try await observe(plan, SecretStore(output.environment, output.redactor))
-            (cluster.health, cluster.exitCode) = (record, record.exitCode)
+            cluster.health = record
+            cluster.exitCode = record.exitCode
         }
         let record = await record(typed, output)
         if output.showsOnlyBadNews, record.exitCode == 0, record.warnings.isEmpty { return }
@@ -81,7 +82,8 @@ struct HealthCommand: ClusterCommand {
             let difference = await ClusterObserver(client).revisionDifference(in: view, isThorough: true)
             var record = HealthRecord(ClusterAssessment(view, difference: difference))
             record.divergence = difference.map { Finding($0) }
-            (record.context, record.checked) = (plan.contextName ?? client.statefulSet?.name.description, .now())
+            record.context = plan.contextName ?? client.statefulSet?.name.description
+            record.checked = .now()
             record.warnings = plan.warnings + configuration.warnings + [slowness].compactMap(\.self) + record.warnings
             if let set = client.statefulSet {
                 let verdict = await StatefulSetVerdict(set, view)

@@ -51,7 +51,10 @@ struct LockShowCommand: ClusterCommand {
             let client = try await plan.client(output)
             defer { client.close() }
             let key = LockKey(LockSettings.key(below: lock.prefix), client)
-            do throws(StepFailure) { (cluster.lock, cluster.exitCode) = (try await key.record(), 0) } catch {
+            do throws(StepFailure) {
+                cluster.lock = try await key.record()
+                cluster.exitCode = 0
+            } catch {
                 throw SessionFailure(error)
             }
         }

@@ -160,7 +160,8 @@ final class SandboxSession: Sendable {
                 say("\(error)")
                 return error.isMissing ? 127 : 126
             }
-            (launch.executable, launch.arguments) = ("/bin/sh", ["-c", #"exec "$@""#, "sh"] + command)
+            launch.executable = "/bin/sh"
+            launch.arguments = ["-c", #"exec "$@""#, "sh"] + command
             started = try await .start(launch)
         }
         child.withLock { $0 = started }

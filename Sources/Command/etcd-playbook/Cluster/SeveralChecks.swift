@@ -63,7 +63,8 @@ struct SeveralChecks: ParsableArguments {
             try await check(plan, output, &cluster)
             try await output.writeReports(of: cluster)
         } catch {
-            (cluster.exitCode, cluster.error) = (error.verdict.exitCode, error.failure)
+            cluster.exitCode = error.verdict.exitCode
+            cluster.error = error.failure
             cluster.error?.offerCommands(in: context)
             try? await output.write(ErrorRecord(error.verdict, cluster.error ?? error.failure)) { Page($0) }
         }

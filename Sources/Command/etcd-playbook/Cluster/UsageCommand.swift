@@ -1,5 +1,5 @@
 import ArgumentParser
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import EtcdClient
 import PlaybookHost
@@ -70,7 +70,8 @@ struct UsageCommand: ReportingCommand, ClusterCommand {
             plan, output, cluster throws(SessionFailure) in
             let client = try await plan.client(output)
             defer { client.close() }
-            (cluster.usage, cluster.exitCode) = (try await record(of: output.download(client)), 0)
+            cluster.usage = try await record(of: output.download(client))
+            cluster.exitCode = 0
         }
         try await report(typed, to: output)
     }

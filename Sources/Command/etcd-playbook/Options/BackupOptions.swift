@@ -1,5 +1,5 @@
 import ArgumentParser
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import EtcdSnapshot
 import PlaybookHost
@@ -47,7 +47,7 @@ struct DecryptionOptions: ParsableArguments {
 
     /// What reads backups; `s3://` works as with the AWS tools.
     func reader(_ output: CommandOutput) throws(SessionFailure) -> BackupReader {
-        let places = Places(output)
+        let places = BackupStores(output)
         guard let keyFile else { return BackupReader(places) }
         let text: String?
         do throws(FileProblem) { text = try readWholeFile(keyFile, mebibytes: 1) } catch {

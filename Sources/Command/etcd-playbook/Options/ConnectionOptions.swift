@@ -77,14 +77,21 @@ struct ConnectionOptions: ParsableArguments {
 
     private var flags: ConnectionFlags {
         var flags = ConnectionFlags()
-        (flags.endpoints, flags.statefulSet) = (endpoints.map(ConnectionSettings.list), statefulset)
+        flags.endpoints = endpoints.map(ConnectionSettings.list)
+        flags.statefulSet = statefulset
         flags.forward = forward?.split(whereSeparator: \.isWhitespace).map(String.init)
-        (flags.discoverySRV, flags.discoverySRVName) = (discoverySrv, discoverySrvName)
-        (flags.clusterFile, flags.context) = (cluster, singleContext ?? context)
-        (flags.trustedCAFile, flags.certFile, flags.keyFile, flags.serverName) = (cacert, cert, key, serverName)
+        flags.discoverySRV = discoverySrv
+        flags.discoverySRVName = discoverySrvName
+        flags.clusterFile = cluster
+        flags.context = singleContext ?? context
+        flags.trustedCAFile = cacert
+        flags.certFile = cert
+        flags.keyFile = key
+        flags.serverName = serverName
         flags.user = user.map { String($0.prefix { $0 != ":" }) }
         flags.insecureSkipTLSVerify = insecureSkipTlsVerify ? true : nil
-        (flags.commandTimeout, flags.dialTimeout) = (commandTimeout?.description, dialTimeout?.description)
+        flags.commandTimeout = commandTimeout?.description
+        flags.dialTimeout = dialTimeout?.description
         return flags
     }
 

@@ -100,7 +100,8 @@ struct PlanCommand: ClusterCommand {
         let output = CommandOutput(typed)
         var request = playbook.request(file, typed)
         request.source.findBuiltIn(output)
-        (request.isOffline, request.showsValues) = (offline || against != nil, showValues)
+        request.isOffline = offline || against != nil
+        request.showsValues = showValues
         request.showsNewValues = showNewValues
         request.connection.clusterFile = typed.connection.flags.clusterFile
         request.connection.context = context

@@ -20,7 +20,7 @@ package struct BareExpression: Sendable, Hashable {
         guard isPart else { return scalar.text }
         let text = scalar.text.unicodeScalars
         return String(
-            String.UnicodeScalarView(text.dropFirst(expression.place.lowerBound).prefix(expression.place.count)))
+            String.UnicodeScalarView(text.dropFirst(expression.position.lowerBound).prefix(expression.position.count)))
     }
 
     /// A part of this condition as a separate expression. It can be evaluated like the condition, but its value can have
@@ -54,7 +54,7 @@ extension BareExpression: ArgumentValue {
     package static var placeholder: BareExpression {
         BareExpression(
             scalar: Scalar("true", style: .plain, start: .start),
-            expression: Expression(form: .literal(.bool(true)), place: 0..<4), range: .fileStart)
+            expression: Expression(form: .literal(.bool(true)), position: 0..<4), range: .fileStart)
     }
 
     package static func read(_ node: Node, by reader: ArgumentReader) -> BareExpression? {
@@ -112,7 +112,7 @@ extension BareExpression: ArgumentValue {
 
     private static func notBoolean(_ type: ValueType, _ expression: Expression) -> ExpressionProblem {
         ExpressionProblem(
-            .wrongResultType, expression.place,
+            .wrongResultType, expression.position,
             "a condition is true or false, and this is \(type.inWords)",
             help: "compare it with something, as in len(list) > 0")
     }

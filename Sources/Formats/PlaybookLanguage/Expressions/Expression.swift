@@ -1,7 +1,7 @@
 /// A parsed expression. Positions are offsets in code points in its source text.
 package struct Expression: Sendable, Hashable {
     package var form: Form
-    package var place: Range<Int>
+    package var position: Range<Int>
 
     package indirect enum Form: Sendable, Hashable {
         case literal(Value)

@@ -68,10 +68,10 @@ struct ExpressionEvaluator {
     }
 
     private func element(of list: Value, at index: Value, _ expression: Expression) -> Evaluation {
-        guard case .list(let items) = list, case .integer(let position) = index else { return mismatch(expression) }
-        guard let offset = Int(exactly: position), items.indices.contains(offset) else {
+        guard case .list(let items) = list, case .integer(let number) = index else { return mismatch(expression) }
+        guard let offset = Int(exactly: number), items.indices.contains(offset) else {
             return .missing(
-                "the index \(position) is out of range: the list has \(items.count) elements, counted from 0")
+                "the index \(number) is out of range: the list has \(items.count) elements, counted from 0")
         }
         return .value(items[offset])
     }
@@ -89,7 +89,7 @@ struct ExpressionEvaluator {
         case .success(let value): return .value(value)
         case .failure(let failure):
             return .failed(
-                Diagnostic(.evaluation, at: scalar.range(of: expression.place).firstLine, failure.message))
+                Diagnostic(.evaluation, at: scalar.range(of: expression.position).firstLine, failure.message))
         }
     }
 

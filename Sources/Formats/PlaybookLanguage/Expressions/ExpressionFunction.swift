@@ -185,26 +185,26 @@ extension ExpressionEvaluator {
     /// Each `json` can double the size of a text, so its argument is measured before it is written.
     private func json(of argument: Value, _ expression: Expression, _ write: () -> Evaluation) -> Evaluation {
         if limitsText, !SizeBudget.fitsInOneText(argument) {
-            return .failed(.textTooLong(at: scalar.range(of: expression.place)))
+            return .failed(.textTooLong(at: scalar.range(of: expression.position)))
         }
         if argument.textSize <= ComputedSize.ofValue, case let result = write(),
             result.value?.textSize ?? 0 <= ComputedSize.ofValue
         {
             return result
         }
-        return .failed(.computedValueTooLarge(at: scalar.range(of: expression.place)))
+        return .failed(.computedValueTooLarge(at: scalar.range(of: expression.position)))
     }
 }
 
 extension ExpressionTyping {
-    mutating func callType(_ call: Expression.Call, at place: Range<Int>) -> ValueType? {
+    mutating func callType(_ call: Expression.Call, at position: Range<Int>) -> ValueType? {
         guard let function = ExpressionFunction.named(call.function) else {
             reportUnknownFunction(call)
             return nil
         }
         guard function.argumentCount.contains(call.arguments.count) else {
             report(
-                .wrongArguments, place,
+                .wrongArguments, position,
                 "wrong number of arguments for \(call.function): \(call.arguments.count)",
                 help: "write \(function.usage)")
             return nil
@@ -215,18 +215,18 @@ extension ExpressionTyping {
         guard known.count == types.count else { return nil }
         if function.name == ExpressionFunction.exists, !call.arguments[0].readsNames {
             report(
-                .wrongArguments, call.arguments[0].place, "exists tests whether a name has a value",
+                .wrongArguments, call.arguments[0].position, "exists tests whether a name has a value",
                 help: "write \(function.usage)")
         }
         if let type = function.result(known) { return type }
         if function.name == ExpressionFunction.fallback {
             report(
-                .wrongArguments, call.arguments[1].place,
+                .wrongArguments, call.arguments[1].position,
                 "both arguments of default must have the same type: \(known[0]), but this is \(known[1].inWords)")
         } else {
             let given = known.map(\.description).joined(separator: ", ")
             report(
-                .wrongArguments, place, "\(call.function)(\(given)) does not exist", help: "write \(function.usage)")
+                .wrongArguments, position, "\(call.function)(\(given)) does not exist", help: "write \(function.usage)")
         }
         return nil
     }

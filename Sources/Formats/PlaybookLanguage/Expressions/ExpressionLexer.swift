@@ -21,7 +21,8 @@ struct ExpressionLexer {
             tokens.append(try next(behindDot: tokens.last?.kind == .sign(".")))
             guard tokens.count <= Self.tokenLimit else {
                 throw ExpressionProblem(
-                    .limit, place(from: index), "an expression can have at most \(Self.tokenLimit) words and operators")
+                    .limit, position(from: index),
+                    "an expression can have at most \(Self.tokenLimit) words and operators")
             }
         } while tokens.last?.kind != .end
         return tokens
@@ -29,7 +30,7 @@ struct ExpressionLexer {
 
     private mutating func next(behindDot: Bool) throws(ExpressionProblem) -> ExpressionToken {
         while index < text.count, Self.isBlank(text[index]) { index += 1 }
-        guard index < text.count else { return ExpressionToken(kind: .end, place: place(from: index)) }
+        guard index < text.count else { return ExpressionToken(kind: .end, position: position(from: index)) }
         let character = text[index]
         if character == "'" || character == "\"" { return try string(quote: character) }
         if Self.isDigit(character) { return try number() }
@@ -52,7 +53,7 @@ struct ExpressionLexer {
             case "and", "or", "not", "in": .sign(word)
             default: .name(word)
             }
-        return ExpressionToken(kind: kind, place: place(from: start))
+        return ExpressionToken(kind: kind, position: position(from: start))
     }
 
     /// Digits with the text directly after them: `3`, `0.5`, `40%`, `100MiB`, `1h30m`.
@@ -63,14 +64,15 @@ struct ExpressionLexer {
         }
         if index < text.count, text[index] == "%" { index += 1 }
         let word = string(from: start)
-        return ExpressionToken(kind: .literal(try value(of: word, at: place(from: start))), place: place(from: start))
+        return ExpressionToken(
+            kind: .literal(try value(of: word, at: position(from: start))), position: position(from: start))
     }
 
     private var isDecimalPoint: Bool {
         text[index] == "." && index + 1 < text.count && Self.isDigit(text[index + 1])
     }
 
-    private func value(of word: String, at place: Range<Int>) throws(ExpressionProblem) -> Value {
+    private func value(of word: String, at position: Range<Int>) throws(ExpressionProblem) -> Value {
         do throws(ScalarProblem) {
             if word.hasSuffix("%") { return .percent(try Percent.parse(text: word)) }
             let scalar = Scalar(word, style: .plain, start: .start)
@@ -83,7 +85,7 @@ struct ExpressionLexer {
             return isTime ? .duration(try PlaybookDuration.parse(text: word)) : .size(try ByteSize.parse(text: word))
         } catch {
             throw ExpressionProblem(
-                error.code, place, error.message, help: error.help, replacement: error.replacement)
+                error.code, position, error.message, help: error.help, replacement: error.replacement)
         }
     }
 
@@ -99,7 +101,7 @@ struct ExpressionLexer {
             index += 1
             if character == quote {
                 guard quote == "'", index < text.count, text[index] == "'" else {
-                    return ExpressionToken(kind: .literal(.string(String(content))), place: place(from: start))
+                    return ExpressionToken(kind: .literal(.string(String(content))), position: position(from: start))
                 }
                 index += 1
                 content.append("'")
@@ -109,14 +111,15 @@ struct ExpressionLexer {
                 content.append(character)
             }
         }
-        throw ExpressionProblem(.expressionSyntax, place(from: start), "the string is not closed", help: "add \(quote)")
+        throw ExpressionProblem(
+            .expressionSyntax, position(from: start), "the string is not closed", help: "add \(quote)")
     }
 
     private mutating func escaped(from start: Int) throws(ExpressionProblem) -> Unicode.Scalar {
         let escapes: [Unicode.Scalar: Unicode.Scalar] = ["\\": "\\", "\"": "\"", "n": "\n", "t": "\t"]
         guard index < text.count, let character = escapes[text[index]] else {
             throw ExpressionProblem(
-                .expressionSyntax, place(from: start), "unknown escape", help: "allowed: \\\\, \\\", \\n and \\t"
+                .expressionSyntax, position(from: start), "unknown escape", help: "allowed: \\\\, \\\", \\n and \\t"
             )
         }
         index += 1
@@ -143,12 +146,12 @@ struct ExpressionLexer {
             default: nil
             }
         index += 1
-        guard let sign else { throw Self.unknownSign(first, at: place(from: start)) }
+        guard let sign else { throw Self.unknownSign(first, at: position(from: start)) }
         if sign.utf8.count > 1 { index += 1 }
-        return ExpressionToken(kind: .sign(sign), place: place(from: start))
+        return ExpressionToken(kind: .sign(sign), position: position(from: start))
     }
 
-    private static func unknownSign(_ sign: Unicode.Scalar, at place: Range<Int>) -> ExpressionProblem {
+    private static func unknownSign(_ sign: Unicode.Scalar, at position: Range<Int>) -> ExpressionProblem {
         let help: [Unicode.Scalar: String] = [
             "=": "to compare, write ==", "&": "write \"and\" or &&", "|": "write \"or\" or ||",
             "$": "write names without $ here", "%": "a percentage is written 40%; there is no remainder",
@@ -157,13 +160,13 @@ struct ExpressionLexer {
             "’": straightQuotes, "#": "put comments outside of the expression",
         ]
         return ExpressionProblem(
-            .expressionSyntax, place, "\"\(sign)\" has no meaning in an expression",
+            .expressionSyntax, position, "\"\(sign)\" has no meaning in an expression",
             help: help[sign] ?? (sign.properties.isWhitespace ? "write a space" : nil))
     }
 
     private static let straightQuotes = "put strings in straight quotes: 'text'"
 
-    private func place(from start: Int) -> Range<Int> { (base + start)..<(base + max(index, start)) }
+    private func position(from start: Int) -> Range<Int> { (base + start)..<(base + max(index, start)) }
     /// A word, only in ASCII.
     private func string(from start: Int) -> String {
         String(decoding: text[start..<index].map { UInt8(truncatingIfNeeded: $0.value) }, as: UTF8.self)
@@ -189,7 +192,7 @@ struct ExpressionToken {
     }
 
     var kind: Kind
-    var place: Range<Int>
+    var position: Range<Int>
 
     /// The token in a message.
     var shown: String {

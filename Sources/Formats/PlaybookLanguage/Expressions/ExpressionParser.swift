@@ -21,7 +21,7 @@ struct ExpressionParser {
         var lexer = ExpressionLexer(text, base: base)
         var parser = ExpressionParser(try lexer.tokens())
         guard parser.token.kind != .end else {
-            throw ExpressionProblem(.expressionSyntax, parser.token.place, "the expression is empty")
+            throw ExpressionProblem(.expressionSyntax, parser.token.position, "the expression is empty")
         }
         let expression = try parser.disjunction()
         guard parser.token.kind == .end else { throw parser.unexpected("an operator") }
@@ -40,9 +40,9 @@ struct ExpressionParser {
 
     private mutating func negation() throws(ExpressionProblem) -> Expression {
         guard case .sign("not") = token.kind else { return try comparison() }
-        let start = advance().place
+        let start = advance().position
         let operand = try nested { parser throws(ExpressionProblem) in try parser.negation() }
-        return Expression(form: .not(operand), place: start.lowerBound..<operand.place.upperBound)
+        return Expression(form: .not(operand), position: start.lowerBound..<operand.position.upperBound)
     }
 
     private mutating func comparison() throws(ExpressionProblem) -> Expression {
@@ -51,18 +51,20 @@ struct ExpressionParser {
             advance()
             advance()
             let right = try sum()
-            let place = left.place.lowerBound..<right.place.upperBound
-            return Expression(form: .not(Expression(form: .binary(.in, left, right), place: place)), place: place)
+            let position = left.position.lowerBound..<right.position.upperBound
+            return Expression(
+                form: .not(Expression(form: .binary(.in, left, right), position: position)), position: position)
         }
         guard let operation = self.operation(of: Self.comparisons) else { return left }
         advance()
         let right = try sum()
         if self.operation(of: Self.comparisons) != nil {
             throw ExpressionProblem(
-                .expressionSyntax, token.place, "comparisons cannot be chained", help: "join two of them with \"and\"")
+                .expressionSyntax, token.position, "comparisons cannot be chained",
+                help: "join two of them with \"and\"")
         }
         return Expression(
-            form: .binary(operation, left, right), place: left.place.lowerBound..<right.place.upperBound)
+            form: .binary(operation, left, right), position: left.position.lowerBound..<right.position.upperBound)
     }
 
     private mutating func sum() throws(ExpressionProblem) -> Expression {
@@ -75,10 +77,10 @@ struct ExpressionParser {
 
     private mutating func signed() throws(ExpressionProblem) -> Expression {
         guard case .sign(let sign) = token.kind, sign == "-" || sign == "!" else { return try postfix() }
-        let start = advance().place
+        let start = advance().position
         let operand = try nested { parser throws(ExpressionProblem) in try parser.signed() }
-        let place = start.lowerBound..<operand.place.upperBound
-        return Expression(form: sign == "-" ? .negative(operand) : .not(operand), place: place)
+        let position = start.lowerBound..<operand.position.upperBound
+        return Expression(form: sign == "-" ? .negative(operand) : .not(operand), position: position)
     }
 
     private mutating func leftToRight(
@@ -89,7 +91,7 @@ struct ExpressionParser {
             advance()
             let right = try operand(&self)
             left = Expression(
-                form: .binary(operation, left, right), place: left.place.lowerBound..<right.place.upperBound)
+                form: .binary(operation, left, right), position: left.position.lowerBound..<right.position.upperBound)
         }
         return left
     }
@@ -102,12 +104,12 @@ struct ExpressionParser {
             advance()
             if sign == "." {
                 guard case .name(let name) = token.kind else { throw unexpected("a name") }
-                let end = advance().place.upperBound
-                base = Expression(form: .field(base, name), place: base.place.lowerBound..<end)
+                let end = advance().position.upperBound
+                base = Expression(form: .field(base, name), position: base.position.lowerBound..<end)
             } else {
-                let position = try nested { parser throws(ExpressionProblem) in try parser.disjunction() }
+                let indexExpression = try nested { parser throws(ExpressionProblem) in try parser.disjunction() }
                 let end = try expect("]").upperBound
-                base = Expression(form: .index(base, position), place: base.place.lowerBound..<end)
+                base = Expression(form: .index(base, indexExpression), position: base.position.lowerBound..<end)
             }
         }
         return base
@@ -118,30 +120,30 @@ struct ExpressionParser {
         switch current.kind {
         case .literal(let value):
             advance()
-            return Expression(form: .literal(value), place: current.place)
+            return Expression(form: .literal(value), position: current.position)
         case .name(let name):
             advance()
-            guard case .sign("(") = token.kind else { return Expression(form: .name(name), place: current.place) }
+            guard case .sign("(") = token.kind else { return Expression(form: .name(name), position: current.position) }
             advance()
             let (arguments, end) = try elements(until: ")")
-            let call = Expression.Call(function: name, namePlace: current.place, arguments: arguments)
-            return Expression(form: .call(call), place: current.place.lowerBound..<end)
+            let call = Expression.Call(function: name, namePlace: current.position, arguments: arguments)
+            return Expression(form: .call(call), position: current.position.lowerBound..<end)
         case .sign("("):
             advance()
             var inner = try nested { parser throws(ExpressionProblem) in try parser.disjunction() }
-            inner.place = current.place.lowerBound..<(try expect(")").upperBound)
+            inner.position = current.position.lowerBound..<(try expect(")").upperBound)
             return inner
         case .sign("["):
             advance()
             let (items, end) = try elements(until: "]")
-            return Expression(form: .list(items), place: current.place.lowerBound..<end)
+            return Expression(form: .list(items), position: current.position.lowerBound..<end)
         default: throw unexpected("a value or a name")
         }
     }
 
     private mutating func elements(until close: String) throws(ExpressionProblem) -> ([Expression], end: Int) {
         var elements: [Expression] = []
-        if case .sign(close) = token.kind { return (elements, advance().place.upperBound) }
+        if case .sign(close) = token.kind { return (elements, advance().position.upperBound) }
         while true {
             elements.append(try nested { parser throws(ExpressionProblem) in try parser.disjunction() })
             guard case .sign(",") = token.kind else { break }
@@ -164,7 +166,7 @@ struct ExpressionParser {
 
     private mutating func expect(_ sign: String) throws(ExpressionProblem) -> Range<Int> {
         guard case .sign(sign) = token.kind else { throw unexpected("\"\(sign)\"") }
-        return advance().place
+        return advance().position
     }
 
     private func operation(of signs: [String]) -> Expression.Operation? {
@@ -176,7 +178,8 @@ struct ExpressionParser {
         _ parse: (inout ExpressionParser) throws(ExpressionProblem) -> Expression
     ) throws(ExpressionProblem) -> Expression {
         guard depth < Self.depthLimit else {
-            throw ExpressionProblem(.limit, token.place, "the expression is nested more than \(Self.depthLimit) deep")
+            throw ExpressionProblem(
+                .limit, token.position, "the expression is nested more than \(Self.depthLimit) deep")
         }
         depth += 1
         defer { depth -= 1 }
@@ -185,25 +188,25 @@ struct ExpressionParser {
 
     private func unexpected(_ wanted: String) -> ExpressionProblem {
         ExpressionProblem(
-            .expressionSyntax, token.place, "expected \(wanted), found \(token.shown)", help: token.meant)
+            .expressionSyntax, token.position, "expected \(wanted), found \(token.shown)", help: token.meant)
     }
 }
 
 /// A problem in an expression, with its position.
 struct ExpressionProblem: Error {
     var code: DiagnosticCode
-    var place: Range<Int>
+    var position: Range<Int>
     var message: String
     var help: String?
     var replacement: String?
     var choices: Diagnostic.Choices?
 
     init(
-        _ code: DiagnosticCode, _ place: Range<Int>, _ message: String, help: String? = nil,
+        _ code: DiagnosticCode, _ position: Range<Int>, _ message: String, help: String? = nil,
         replacement: String? = nil, choices: Diagnostic.Choices? = nil
     ) {
         self.code = code
-        self.place = place
+        self.position = position
         self.message = message
         self.help = help
         self.replacement = replacement
@@ -212,7 +215,7 @@ struct ExpressionProblem: Error {
 
     func diagnostic(in scalar: Scalar) -> Diagnostic {
         Diagnostic(
-            code, at: scalar.range(of: place).firstLine, message, help: help, replacement: replacement,
+            code, at: scalar.range(of: position).firstLine, message, help: help, replacement: replacement,
             choices: choices)
     }
 }

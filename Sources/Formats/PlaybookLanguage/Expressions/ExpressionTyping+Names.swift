@@ -2,18 +2,20 @@ extension ExpressionTyping {
     /// The type of a name, or of a field of any expression.
     mutating func pathType(_ expression: Expression, mayBeMissing: Bool) -> ValueType? {
         guard let found = field(expression), found.type != .anything else { return nil }
-        if case .record = found.type, let path = expression.path, !checkWhole(path, at: expression.place) { return nil }
+        if case .record = found.type, let path = expression.path, !checkWhole(path, at: expression.position) {
+            return nil
+        }
         guard let reason = found.mayBeMissing, !mayBeMissing, !scope.knowsOutcomes else { return found.type }
         if let path = expression.path, scope.existing.contains(path) { return found.type }
         let name = expression.path?.joined(separator: ".") ?? "the value"
         report(
-            .mayBeMissing, expression.place, "\(name) may be missing: \(reason)",
+            .mayBeMissing, expression.position, "\(name) may be missing: \(reason)",
             help: "set a fallback: default(\(name), …)")
         return nil
     }
 
     /// Some names only group other names, and have no value of their own. Returns false after an error.
-    private mutating func checkWhole(_ path: [String], at place: Range<Int>) -> Bool {
+    private mutating func checkWhole(_ path: [String], at position: Range<Int>) -> Bool {
         let isNew = path == [KeyContent.secrets] || path.last == Scope.outer && path.allSatisfy { $0 == Scope.outer }
         guard isNew || path == ["inputs"] || path == ["run"] || path[0] == "steps" && path.count <= 3 else {
             return true
@@ -21,24 +23,24 @@ extension ExpressionTyping {
         let name = path.joined(separator: ".")
         let help = "use one of its fields: \(name).\(path.last == Scope.outer ? "item" : "NAME")"
         if isNew {
-            report(.typeMismatch, place, "\(name) has no value of its own", help: help)
+            report(.typeMismatch, position, "\(name) has no value of its own", help: help)
         } else {
             // Released playbooks can have such a name in a step that never runs.
             let message = "\(name) has no value of its own, so the step can fail when it runs"
-            warnings.append(ExpressionProblem(.nameWithoutValue, place, message, help: help))
+            warnings.append(ExpressionProblem(.nameWithoutValue, position, message, help: help))
         }
         return !isNew
     }
 
     private mutating func field(_ expression: Expression, isAlone: Bool = true) -> FieldType? {
         switch expression.form {
-        case .name(let name): return root(name, at: expression.place, isAlone: isAlone)
-        case .field(let base, let name): return field(name, of: base, at: expression.place)
+        case .name(let name): return root(name, at: expression.position, isAlone: isAlone)
+        case .field(let base, let name): return field(name, of: base, at: expression.position)
         default: return type(of: expression, mayBeMissing: true).map { FieldType($0) }
         }
     }
 
-    private mutating func root(_ name: String, at place: Range<Int>, isAlone: Bool) -> FieldType? {
+    private mutating func root(_ name: String, at position: Range<Int>, isAlone: Bool) -> FieldType? {
         if let root = scope.roots[name] { return FieldType(.record(root)) }
         if let variable = scope.variables[name] { return variable }
         if ExpressionFunction.named(name) != nil {
@@ -46,22 +48,22 @@ extension ExpressionTyping {
                 name == "member"
                 ? "select a member: member(\"name:m1\"); member alone is available only in where and in for-each over members"
                 : "call it: \(name)(…)"
-            report(.unknownName, place, "\"\(name)\" is a function", help: help)
+            report(.unknownName, position, "\"\(name)\" is a function", help: help)
             return nil
         }
         guard name != KeyContent.secrets else {
             report(
-                .expressionNotAllowed, place, "a secret can be used only inside the value of a key",
+                .expressionNotAllowed, position, "a secret can be used only inside the value of a key",
                 help: "use it in the value of put, txn or the keys of sync; a called playbook declares its own secrets")
             return nil
         }
         let names = (Array(scope.roots.keys) + scope.variables.keys).sorted()
         guard NearMiss.of(name, among: names) == nil else {
-            reportUnknown(name, at: place, among: names)
+            reportUnknown(name, at: position, among: names)
             return nil
         }
         report(
-            .unknownName, place, "unknown name \"\(name)\"", help: whereItIs(name, isAlone: isAlone),
+            .unknownName, position, "unknown name \"\(name)\"", help: whereItIs(name, isAlone: isAlone),
             choices: names.isEmpty ? nil : .init("in scope", names))
         return nil
     }
@@ -83,15 +85,15 @@ extension ExpressionTyping {
         return isAlone ? "if you mean the string, write it in quotes: \"\(name)\"" : nil
     }
 
-    private mutating func field(_ name: String, of base: Expression, at place: Range<Int>) -> FieldType? {
+    private mutating func field(_ name: String, of base: Expression, at position: Range<Int>) -> FieldType? {
         guard let holder = field(base, isAlone: false), holder.type != .anything else { return nil }
         guard case .record(let record) = holder.type else {
             let message = "\(holder.type.inWords) has no field \"\(name)\""
-            report(.typeMismatch, place, message, help: Self.instead(of: name, in: holder.type))
+            report(.typeMismatch, position, message, help: Self.instead(of: name, in: holder.type))
             return nil
         }
         guard let found = record.fields[name] else {
-            let namePlace = (place.upperBound - name.unicodeScalars.count)..<place.upperBound
+            let namePlace = (position.upperBound - name.unicodeScalars.count)..<position.upperBound
             reportUnknownField(name, of: base, among: record.fields.keys.sorted(), at: namePlace)
             return nil
         }
@@ -110,13 +112,13 @@ extension ExpressionTyping {
     }
 
     private mutating func reportUnknownField(
-        _ name: String, of base: Expression, among names: [String], at place: Range<Int>
+        _ name: String, of base: Expression, among names: [String], at position: Range<Int>
     ) {
         guard base.path == ["steps"], scope.laterSteps.contains(name) else {
-            return reportUnknown(name, at: place, among: names, in: base.path?.joined(separator: "."))
+            return reportUnknown(name, at: position, among: names, in: base.path?.joined(separator: "."))
         }
         report(
-            .laterStep, place, "the step \"\(name)\" runs after this one",
+            .laterStep, position, "the step \"\(name)\" runs after this one",
             help: "move it before this step", choices: names.isEmpty ? nil : .init("earlier steps", names))
     }
 
@@ -130,12 +132,12 @@ extension ExpressionTyping {
     }
 
     private mutating func reportUnknown(
-        _ name: String, at place: Range<Int>, among names: [String], in holder: String? = nil
+        _ name: String, at position: Range<Int>, among names: [String], in holder: String? = nil
     ) {
         let near = NearMiss.of(name, among: names)
         let what = holder.map { "\"\($0)\" has no \"\(name)\"" } ?? "unknown name \"\(name)\""
         report(
-            .unknownName, place, what,
+            .unknownName, position, what,
             help: near.map { "did you mean \"\($0)\"?" } ?? (names.isEmpty ? undeclared(name, in: holder) : nil),
             replacement: near,
             choices: names.isEmpty ? nil : .init(holder.map { "in \($0)" } ?? "in scope", names))

@@ -14,26 +14,26 @@ struct ExpressionTyping {
         case .list(let items): return listType(items)
         case .name, .field: return pathType(expression, mayBeMissing: mayBeMissing)
         case .index(let base, let index): return indexType(base, index, mayBeMissing: mayBeMissing)
-        case .call(let call): return callType(call, at: expression.place)
+        case .call(let call): return callType(call, at: expression.position)
         case .not(let operand):
             guard let type = type(of: operand) else { return nil }
-            return expect(type, .bool, at: operand.place, for: "not") ? .bool : nil
+            return expect(type, .bool, at: operand.position, for: "not") ? .bool : nil
         case .negative(let operand): return negativeType(operand)
-        case .binary(let operation, let left, let right): return binaryType(operation, left, right, expression.place)
+        case .binary(let operation, let left, let right): return binaryType(operation, left, right, expression.position)
         }
     }
 
     mutating func report(
-        _ code: DiagnosticCode, _ place: Range<Int>, _ message: String, help: String? = nil,
+        _ code: DiagnosticCode, _ position: Range<Int>, _ message: String, help: String? = nil,
         replacement: String? = nil, choices: Diagnostic.Choices? = nil
     ) {
         problems.append(
-            ExpressionProblem(code, place, message, help: help, replacement: replacement, choices: choices))
+            ExpressionProblem(code, position, message, help: help, replacement: replacement, choices: choices))
     }
 
-    mutating func expect(_ type: ValueType, _ wanted: ValueType, at place: Range<Int>, for user: String) -> Bool {
+    mutating func expect(_ type: ValueType, _ wanted: ValueType, at position: Range<Int>, for user: String) -> Bool {
         if type.fits(wanted) { return true }
-        report(.typeMismatch, place, "\(user) requires \(wanted.inWords), but this is \(type.inWords)")
+        report(.typeMismatch, position, "\(user) requires \(wanted.inWords), but this is \(type.inWords)")
         return false
     }
 
@@ -45,7 +45,7 @@ struct ExpressionTyping {
             guard let type = type(of: item) else { return nil }
             guard type.fits(element) || element.fits(type) else {
                 report(
-                    .typeMismatch, item.place,
+                    .typeMismatch, item.position,
                     "all values of a list must have the same type: this is \(type.inWords), not \(element)")
                 return nil
             }
@@ -61,13 +61,13 @@ struct ExpressionTyping {
         guard case .list(let element) = baseType else {
             let isRecord = if case .record = baseType { true } else { false }
             report(
-                .typeMismatch, base.place, "only a list can have an index, but this is \(baseType.inWords)",
+                .typeMismatch, base.position, "only a list can have an index, but this is \(baseType.inWords)",
                 help: isRecord ? "write the field after a dot: inputs.name" : nil)
             return nil
         }
-        guard expect(indexType, .integer, at: index.place, for: "an index") else { return nil }
+        guard expect(indexType, .integer, at: index.position, for: "an index") else { return nil }
         if case .negative(let operand) = index.form, case .literal(.integer(1...)) = operand.form {
-            report(.outOfRange, index.place, "an index must not be negative; the first element is [0]")
+            report(.outOfRange, index.position, "an index must not be negative; the first element is [0]")
             return nil
         }
         return element
@@ -76,7 +76,7 @@ struct ExpressionTyping {
     private mutating func negativeType(_ operand: Expression) -> ValueType? {
         guard let type = type(of: operand) else { return nil }
         guard type.isQuantity else {
-            report(.typeMismatch, operand.place, "\"-\" requires a number, but this is \(type.inWords)")
+            report(.typeMismatch, operand.position, "\"-\" requires a number, but this is \(type.inWords)")
             return nil
         }
         return type
@@ -85,38 +85,38 @@ struct ExpressionTyping {
 
 extension ExpressionTyping {
     mutating func binaryType(
-        _ operation: Expression.Operation, _ left: Expression, _ right: Expression, _ place: Range<Int>
+        _ operation: Expression.Operation, _ left: Expression, _ right: Expression, _ position: Range<Int>
     ) -> ValueType? {
-        if operation == .minus, reportKebab(left, right, place) { return nil }
+        if operation == .minus, reportKebab(left, right, position) { return nil }
         let leftType = type(of: left)
         let rightType = type(of: right)
         guard let leftType, let rightType else { return nil }
         switch operation {
         case .or, .and:
-            let isLeftFine = expect(leftType, .bool, at: left.place, for: "\"\(operation.rawValue)\"")
-            let isRightFine = expect(rightType, .bool, at: right.place, for: "\"\(operation.rawValue)\"")
+            let isLeftFine = expect(leftType, .bool, at: left.position, for: "\"\(operation.rawValue)\"")
+            let isRightFine = expect(rightType, .bool, at: right.position, for: "\"\(operation.rawValue)\"")
             return isLeftFine && isRightFine ? .bool : nil
         case .equal, .unequal:
             warnOfNever(left, right)
-            return equality(leftType, rightType, place)
-        case .less, .lessOrEqual, .greater, .greaterOrEqual: return order(leftType, rightType, operation, place)
+            return equality(leftType, rightType, position)
+        case .less, .lessOrEqual, .greater, .greaterOrEqual: return order(leftType, rightType, operation, position)
         case .in:
             warnOfNever(left, right)
             return membership(leftType, rightType, left, right)
         case .plus, .minus, .times, .dividedBy:
             if let type = operation.arithmetic(leftType, rightType) { return type }
-            reportArithmetic(operation, leftType, rightType, place)
+            reportArithmetic(operation, leftType, rightType, position)
             return nil
         }
     }
 
     /// `inputs.min-reclaim` is parsed as a subtraction, but usually meant as a name.
-    private mutating func reportKebab(_ left: Expression, _ right: Expression, _ place: Range<Int>) -> Bool {
+    private mutating func reportKebab(_ left: Expression, _ right: Expression, _ position: Range<Int>) -> Bool {
         guard case .field(let base, let first) = left.form, case .name(let second) = right.form,
-            left.place.upperBound + 1 == right.place.lowerBound, let record = recordType(of: base),
+            left.position.upperBound + 1 == right.position.lowerBound, let record = recordType(of: base),
             record.fields[first] == nil, record.fields["\(first)_\(second)"] != nil
         else { return false }
-        let namePlace = (left.place.upperBound - first.unicodeScalars.count)..<place.upperBound
+        let namePlace = (left.position.upperBound - first.unicodeScalars.count)..<position.upperBound
         report(
             .unknownName, namePlace, "\"-\" means subtraction, and \"\(first)\" is unknown",
             help: "names are written with underscores: \"\(first)_\(second)\"", replacement: "\(first)_\(second)")
@@ -132,21 +132,21 @@ extension ExpressionTyping {
         return record
     }
 
-    private mutating func equality(_ left: ValueType, _ right: ValueType, _ place: Range<Int>) -> ValueType? {
+    private mutating func equality(_ left: ValueType, _ right: ValueType, _ position: Range<Int>) -> ValueType? {
         if left.isPlainNumber && right.isPlainNumber || left.fits(right) || right.fits(left) { return .bool }
-        reportComparison(left, right, place)
+        reportComparison(left, right, position)
         return nil
     }
 
     private mutating func order(
-        _ left: ValueType, _ right: ValueType, _ operation: Expression.Operation, _ place: Range<Int>
+        _ left: ValueType, _ right: ValueType, _ operation: Expression.Operation, _ position: Range<Int>
     ) -> ValueType? {
         let isSame = left.isQuantity && left == right || left == .string && right == .string
         if left.isPlainNumber && right.isPlainNumber || isSame { return .bool }
         if left == right {
-            report(.typeMismatch, place, "\"\(operation.rawValue)\" cannot compare \(left) values")
+            report(.typeMismatch, position, "\"\(operation.rawValue)\" cannot compare \(left) values")
         } else {
-            reportComparison(left, right, place)
+            reportComparison(left, right, position)
         }
         return nil
     }
@@ -157,20 +157,22 @@ extension ExpressionTyping {
         guard case .list(let element) = right else {
             let hint = left == .string && right == .string ? "to search in a string, write contains(text, part)" : nil
             report(
-                .typeMismatch, rightExpression.place, "\"in\" requires a list, but this is \(right.inWords)", help: hint
+                .typeMismatch, rightExpression.position, "\"in\" requires a list, but this is \(right.inWords)",
+                help: hint
             )
             return nil
         }
         if left.fits(element) || element.fits(left) { return .bool }
         report(
-            .typeMismatch, leftExpression.place, "the list has \(element) values, but this is \(left.inWords)")
+            .typeMismatch, leftExpression.position, "the list has \(element) values, but this is \(left.inWords)")
         return nil
     }
 
-    private mutating func reportComparison(_ left: ValueType, _ right: ValueType, _ place: Range<Int>) {
+    private mutating func reportComparison(_ left: ValueType, _ right: ValueType, _ position: Range<Int>) {
         let isUnits = left.isQuantity && right.isQuantity
         report(
-            isUnits ? .unitMismatch : .typeMismatch, place, "\(left.inWords) cannot be compared with \(right.inWords)",
+            isUnits ? .unitMismatch : .typeMismatch, position,
+            "\(left.inWords) cannot be compared with \(right.inWords)",
             help: Self.comparisonHelp(left, right))
     }
 
@@ -187,17 +189,17 @@ extension ExpressionTyping {
     }
 
     private mutating func reportArithmetic(
-        _ operation: Expression.Operation, _ left: ValueType, _ right: ValueType, _ place: Range<Int>
+        _ operation: Expression.Operation, _ left: ValueType, _ right: ValueType, _ position: Range<Int>
     ) {
         let sign = operation.rawValue
         guard left.isQuantity, right.isQuantity else {
             let culprit = left.isQuantity ? right : left
             let hint = culprit == .string ? "to join strings, write them next to each other: a${{ b }}" : nil
             return report(
-                .typeMismatch, place, "\"\(sign)\" requires numbers, but this is \(culprit.inWords)", help: hint)
+                .typeMismatch, position, "\"\(sign)\" requires numbers, but this is \(culprit.inWords)", help: hint)
         }
         report(
-            .unitMismatch, place, "\"\(sign)\" cannot be used with \(left) and \(right)",
+            .unitMismatch, position, "\"\(sign)\" cannot be used with \(left) and \(right)",
             help: Self.comparisonHelp(left, right))
     }
 }
@@ -207,11 +209,11 @@ extension ExpressionTyping {
     mutating func warnOfNever(_ left: Expression, _ right: Expression) {
         for (name, other) in [(left, right), (right, left)] {
             guard let path = name.path, let choices = scope.fieldType(of: path)?.choices else { continue }
-            for (text, place) in other.texts where !choices.contains(text) {
+            for (text, position) in other.texts where !choices.contains(text) {
                 let near = NearMiss.of(text, among: choices)
                 warnings.append(
                     ExpressionProblem(
-                        .constantCondition, place, "\(path.joined(separator: ".")) is never \"\(text)\"",
+                        .constantCondition, position, "\(path.joined(separator: ".")) is never \"\(text)\"",
                         help: near.map { "did you mean \"\($0)\"?" }, choices: .init("possible values", choices)))
             }
         }
@@ -267,9 +269,9 @@ extension Scope {
 
 extension Expression {
     /// The string constants in it, in a list or alone.
-    fileprivate var texts: [(text: String, place: Range<Int>)] {
+    fileprivate var texts: [(text: String, position: Range<Int>)] {
         switch form {
-        case .literal(.string(let text)): [(text, place)]
+        case .literal(.string(let text)): [(text, position)]
         case .list(let items): items.flatMap(\.texts)
         default: []
         }

@@ -100,18 +100,18 @@ private struct TemplateParser {
 
     /// The offset of the `}}` that closes the expression at `index`, ignoring strings inside it.
     private func closing() -> Int? {
-        var position = index
+        var cursor = index
         var quote: Unicode.Scalar?
-        while position + 1 < text.count {
-            let character = text[position]
+        while cursor + 1 < text.count {
+            let character = text[cursor]
             if let open = quote {
-                if character == "\\", open == "\"" { position += 1 } else if character == open { quote = nil }
+                if character == "\\", open == "\"" { cursor += 1 } else if character == open { quote = nil }
             } else if character == "'" || character == "\"" {
                 quote = character
-            } else if character == "}", text[position + 1] == "}" {
-                return position
+            } else if character == "}", text[cursor + 1] == "}" {
+                return cursor
             }
-            position += 1
+            cursor += 1
         }
         return nil
     }
@@ -150,7 +150,7 @@ extension ArgumentReader {
         guard type.fits(wanted) || type == .integer && ValueType.string.fits(wanted) else {
             report(
                 Diagnostic(
-                    .wrongResultType, at: scalar.range(of: whole.place).firstLine,
+                    .wrongResultType, at: scalar.range(of: whole.position).firstLine,
                     "expected \(wanted.inWords), but this expression is \(type.inWords)"))
             return nil
         }
@@ -174,16 +174,16 @@ extension ArgumentReader {
         let before = findings.count
         var known: [String] = []
         var length = 0
-        var place = JSONPlace(in: template, escaping)
+        var position = JSONPlace(in: template, escaping)
         // Each finding needs a search in the source, so stop after a number of repetitions.
         for part in template.parts where findings.count - before < Diagnostic.shownAtMost {
             switch part {
             case .text(let text):
-                place.pass(text)
+                position.pass(text)
                 known.append(text)
             case .expression(let expression):
                 guard let text = text(of: expression, in: scalar, as: wanted) else { continue }
-                known.append(place.fitting(text))
+                known.append(position.fitting(text))
                 length += text.utf8.count
             }
             if sizeBudget != nil, length > SizeBudget.longestText {
@@ -205,14 +205,15 @@ extension ArgumentReader {
         case .bytes where wanted == .bytes:
             guard let value = value(of: expression, in: scalar) else { return nil }
             if let text = value.text, !text.isEmpty { return text }
-            let place = scalar.range(of: expression.place).firstLine
+            let position = scalar.range(of: expression.position).firstLine
             report(
-                Diagnostic(.evaluation, at: place, "this value is empty or binary, so it cannot be inserted into text"))
+                Diagnostic(
+                    .evaluation, at: position, "this value is empty or binary, so it cannot be inserted into text"))
             return nil
         case .list, .record, .bytes, .anything:
             report(
                 Diagnostic(
-                    .wrongResultType, at: scalar.range(of: expression.place).firstLine,
+                    .wrongResultType, at: scalar.range(of: expression.position).firstLine,
                     "\(type.inWords) cannot be inserted into text"))
             return nil
         default: return value(of: expression, in: scalar)?.text
@@ -240,7 +241,7 @@ extension ArgumentReader {
         case .value(let value): return value
         case .unknown(let names): reportUnknown(names)
         case .missing(let reason):
-            report(Diagnostic(.evaluation, at: scalar.range(of: expression.place).firstLine, reason))
+            report(Diagnostic(.evaluation, at: scalar.range(of: expression.position).firstLine, reason))
         case .failed(let finding): report(finding)
         }
         return nil

@@ -202,21 +202,21 @@ package struct KeyPairs: RandomAccessCollection, Sendable, Equatable, Expressibl
     package var startIndex: Int { 0 }
     package var endIndex: Int { ends.count / 2 }
 
-    package subscript(place: Int) -> KeyFile.Pair {
-        KeyFile.Pair(key: Array(key(at: place)), value: part(2 * place + 1), lease: lease(at: place))
+    package subscript(position: Int) -> KeyFile.Pair {
+        KeyFile.Pair(key: Array(key(at: position)), value: part(2 * position + 1), lease: lease(at: position))
     }
 
     /// Whether any key has a lease.
     package var hasLeases: Bool { !leases.isEmpty }
 
     /// The lease of a pair; 0 for none.
-    package func lease(at place: Int) -> Int64 { leases.isEmpty ? 0 : leases[place] ?? 0 }
+    package func lease(at position: Int) -> Int64 { leases.isEmpty ? 0 : leases[position] ?? 0 }
 
     /// The key of a pair, without a copy.
-    package func key(at place: Int) -> ArraySlice<UInt8> { bytes[range(2 * place)] }
+    package func key(at position: Int) -> ArraySlice<UInt8> { bytes[range(2 * position)] }
 
     /// The size of a pair in bytes.
-    package func size(at place: Int) -> Int { range(2 * place).count + range(2 * place + 1).count }
+    package func size(at position: Int) -> Int { range(2 * position).count + range(2 * position + 1).count }
 
     /// A part of a file has far fewer than 2 GiB, and its pairs have no more.
     package mutating func append(_ pair: KeyFile.Pair) {

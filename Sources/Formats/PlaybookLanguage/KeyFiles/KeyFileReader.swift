@@ -10,7 +10,7 @@ package struct KeyFileReader: Sendable {
     private let name: String
     private let largestWhole: Int
     private let partSize: Int
-    private var place = 0
+    private var position = 0
     private var isYAML = false
     private var lastKey: [UInt8] = []
     /// The file as it was when the first part was read.
@@ -26,7 +26,8 @@ package struct KeyFileReader: Sendable {
     ) {
         self.path = path == "-" ? "./-" : path
         self.name = name ?? path
-        (self.largestWhole, self.partSize) = (largestWhole, partSize)
+        self.largestWhole = largestWhole
+        self.partSize = partSize
     }
 
     /// The pairs of the next part; nil after the last one. Blocks while they are read.
@@ -35,7 +36,7 @@ package struct KeyFileReader: Sendable {
         var size = partSize
         while true {
             let piece: YAMLFile.Piece
-            do throws(UnreadableFile) { piece = try YAMLFile.readPiece(path, at: place, count: size) } catch {
+            do throws(UnreadableFile) { piece = try YAMLFile.readPiece(path, at: position, count: size) } catch {
                 throw UnreadableKeys(error.reason)
             }
             guard version == nil || version == piece.version else {
@@ -47,19 +48,19 @@ package struct KeyFileReader: Sendable {
                 let isWhole = piece.bytes.count == piece.version.size
                 return isWhole ? try KeyFile.read(piece.bytes, name: name) : try KeyFile.read(path: path, name: name)
             }
-            if place == 0 { isYAML = ExportedKeys.isYAML(piece.bytes) }
-            let isLast = place + piece.bytes.count >= piece.version.size
+            if position == 0 { isYAML = ExportedKeys.isYAML(piece.bytes) }
+            let isLast = position + piece.bytes.count >= piece.version.size
             guard
                 let (pairs, length) = ExportedKeys.read(
-                    piece.bytes, isYAML: isYAML, isFirst: place == 0, isLast: isLast)
-            else { throw .tooLong(after: place) }
+                    piece.bytes, isYAML: isYAML, isFirst: position == 0, isLast: isLast)
+            else { throw .tooLong(after: position) }
             guard !pairs.isEmpty || isLast else {
                 // One pair is longer than the piece.
                 size *= 4
                 continue
             }
             try expectOrder(pairs)
-            place += length
+            position += length
             isOver = isLast
             return pairs
         }
@@ -72,16 +73,16 @@ package struct KeyFileReader: Sendable {
                 index == 0
                 ? lastKey[...].lexicographicallyPrecedes(key)
                 : pairs.key(at: index - 1).lexicographicallyPrecedes(key)
-            guard isSorted else { throw .tooLong(after: place) }
+            guard isSorted else { throw .tooLong(after: position) }
         }
         if let last = pairs.indices.last { lastKey = Array(pairs.key(at: last)) }
     }
 }
 
 extension UnreadableKeys {
-    fileprivate static func tooLong(after place: Int) -> UnreadableKeys {
+    fileprivate static func tooLong(after position: Int) -> UnreadableKeys {
         UnreadableKeys(
-            "it is larger than \(KeyFile.largest >> 20) MiB, and after byte \(place) it is not as export writes it; "
+            "it is larger than \(KeyFile.largest >> 20) MiB, and after byte \(position) it is not as export writes it; "
                 + "split it into smaller files")
     }
 }
@@ -95,7 +96,7 @@ struct KeyFileParts {
 
     private let bytes: [UInt8]
     private let form: Form
-    private var place: Int
+    private var position: Int
     /// Whether the last part was cut.
     private(set) var isOver = false
 
@@ -103,9 +104,11 @@ struct KeyFileParts {
     init?(_ bytes: [UInt8]) {
         guard bytes.count > 4 * Self.size else { return nil }
         if bytes.starts(with: Array("- ".utf8)) {
-            (form, place) = (.yaml, 0)
+            form = .yaml
+            position = 0
         } else if bytes.first == UInt8(ascii: "[") {
-            (form, place) = (.json, 1)
+            form = .json
+            position = 1
         } else {
             return nil
         }
@@ -121,18 +124,21 @@ struct KeyFileParts {
     }
 
     private mutating func nextOfYAML() -> [UInt8] {
-        var end = min(place + Self.size, bytes.count)
+        var end = min(position + Self.size, bytes.count)
         while end < bytes.count, !(bytes[end - 1] == UInt8(ascii: "\n") && bytes[end...].starts(with: [0x2D, 0x20])) {
             end += 1
         }
-        defer { (place, isOver) = (end, end == bytes.count) }
-        return Array(bytes[place..<end])
+        defer {
+            position = end
+            isOver = end == bytes.count
+        }
+        return Array(bytes[position..<end])
     }
 
     private mutating func nextOfJSON() -> [UInt8]? {
         var depth = 0
         var isText = false
-        var index = place
+        var index = position
         while index < bytes.count {
             switch bytes[index] {
             case UInt8(ascii: "\\") where isText: index += 1
@@ -144,8 +150,8 @@ struct KeyFileParts {
                 let isLast = bytes[(index + 1)...].allSatisfy { $0 == 0x0A || $0 == 0x0D || $0 == 0x20 }
                 return isLast ? list(upTo: index) : nil
             case UInt8(ascii: "}"), UInt8(ascii: "]"): depth -= 1
-            case UInt8(ascii: ",") where depth == 0 && index - place > Self.size:
-                defer { place = index + 1 }
+            case UInt8(ascii: ",") where depth == 0 && index - position > Self.size:
+                defer { position = index + 1 }
                 return list(upTo: index)
             default: break
             }
@@ -154,7 +160,7 @@ struct KeyFileParts {
         return nil
     }
 
-    private func list(upTo end: Int) -> [UInt8] { [UInt8(ascii: "[")] + bytes[place..<end] + [UInt8(ascii: "]")] }
+    private func list(upTo end: Int) -> [UInt8] { [UInt8(ascii: "[")] + bytes[position..<end] + [UInt8(ascii: "]")] }
 
     private static let size = 1 << 16
 }
@@ -165,13 +171,16 @@ struct KeyFileParts {
 struct ExportedKeys {
     private let bytes: [UInt8]
     private let isYAML: Bool
-    private var place = 0
+    private var position = 0
     /// Whether the bytes have ended in the middle of something.
     private var isCut = false
     /// Whether the file ends with these bytes.
     private var isLast = true
 
-    private init(_ bytes: [UInt8], isYAML: Bool) { (self.bytes, self.isYAML) = (bytes, isYAML) }
+    private init(_ bytes: [UInt8], isYAML: Bool) {
+        self.bytes = bytes
+        self.isYAML = isYAML
+    }
 
     /// The pairs of a whole file; nil if it has another form.
     static func read(_ bytes: [UInt8]) -> KeyPairs? {
@@ -190,7 +199,7 @@ struct ExportedKeys {
             else { return nil }
             pairs.append(KeyFile.Pair(key: key, value: value))
         } while reader.token(",")
-        return reader.token("]") && reader.place == bytes.count ? pairs : nil
+        return reader.token("]") && reader.position == bytes.count ? pairs : nil
     }
 
     /// Takes a word with the whitespace around it.
@@ -201,7 +210,9 @@ struct ExportedKeys {
     }
 
     private mutating func skipWhitespace() {
-        while place < bytes.count, bytes[place] == 0x20 || bytes[place] == 0x0A || bytes[place] == 0x0D { place += 1 }
+        while position < bytes.count, bytes[position] == 0x20 || bytes[position] == 0x0A || bytes[position] == 0x0D {
+            position += 1
+        }
     }
 
     /// Whether a file that starts like this is a list in YAML, and not in JSON.
@@ -218,16 +229,16 @@ struct ExportedKeys {
             if piece.elementsEqual("[\n]\n".utf8) || piece.elementsEqual("[]\n".utf8) { return (pairs, piece.count) }
             guard reader.take("[\n") else { return reader.isCut && !isLast ? (pairs, 0) : nil }
         }
-        var (length, mayEnd) = (reader.place, false)
+        var (length, mayEnd) = (reader.position, false)
         while length < piece.count {
             reader.isCut = false
             guard let pair = reader.pair() else { return reader.isCut && !isLast ? (pairs, length) : nil }
             mayEnd = isYAML || reader.take("\n]\n")
-            guard mayEnd && (isYAML || reader.place == piece.count) || !mayEnd && reader.take(",\n") else {
+            guard mayEnd && (isYAML || reader.position == piece.count) || !mayEnd && reader.take(",\n") else {
                 return reader.isCut && !isLast ? (pairs, length) : nil
             }
             pairs.append(pair)
-            length = reader.place
+            length = reader.position
         }
         return mayEnd || !isLast ? (pairs, length) : nil
     }
@@ -259,22 +270,22 @@ struct ExportedKeys {
     private mutating func text() -> [UInt8]? {
         guard take("\"") else { return nil }
         var text: [UInt8] = []
-        var start = place
+        var start = position
         var isASCII = true
-        while place < bytes.count {
-            let byte = bytes[place]
-            place += 1
+        while position < bytes.count {
+            let byte = bytes[position]
+            position += 1
             switch byte {
             case UInt8(ascii: "\""):
-                text += bytes[start..<(place - 1)]
+                text += bytes[start..<(position - 1)]
                 return isASCII || KeyFile.isText(text) ? text : nil
             case UInt8(ascii: "\\"):
-                guard place < bytes.count else { break }
-                guard let character = Self.escaped[bytes[place]] else { return nil }
-                text += bytes[start..<(place - 1)]
+                guard position < bytes.count else { break }
+                guard let character = Self.escaped[bytes[position]] else { return nil }
+                text += bytes[start..<(position - 1)]
                 text.append(character)
-                place += 1
-                start = place
+                position += 1
+                start = position
             case 0x20...0x7E: break
             case 0x80...: isASCII = false
             default: return nil
@@ -289,15 +300,15 @@ struct ExportedKeys {
     ]
 
     private mutating func take(_ word: StaticString) -> Bool {
-        let rest = bytes.count - place
-        for index in 0..<min(word.utf8CodeUnitCount, rest) where bytes[place + index] != word.utf8Start[index] {
+        let rest = bytes.count - position
+        for index in 0..<min(word.utf8CodeUnitCount, rest) where bytes[position + index] != word.utf8Start[index] {
             return false
         }
         guard word.utf8CodeUnitCount <= rest else {
             isCut = true
             return false
         }
-        place += word.utf8CodeUnitCount
+        position += word.utf8CodeUnitCount
         return true
     }
 }

@@ -39,7 +39,9 @@ private struct Table {
     private(set) var header: TableRows.Row?
 
     init(_ text: [UInt8], separator: UInt8, isSpaced: Bool = false) {
-        (self.text, self.separator, self.isSpaced) = (text, separator, isSpaced)
+        self.text = text
+        self.separator = separator
+        self.isSpaced = isSpaced
         var rows = rows
         if let row = try? rows.next(), Self.names.isSubset(of: row.cells.map(\.title)) { header = row }
     }

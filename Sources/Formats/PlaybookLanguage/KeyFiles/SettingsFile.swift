@@ -27,7 +27,8 @@ struct SettingsFile {
     private let lines: [ArraySlice<UInt8>]
 
     init(_ bytes: [UInt8], name: String) {
-        (self.bytes, self.name) = (bytes, name)
+        self.bytes = bytes
+        self.name = name
         lines = PlainText.utf8(bytes).split { $0 == 0x0A || $0 == 0x0D }.filter { line in
             line.first { !$0.isBlank }.map { !$0.isOne(of: "#!") } ?? false
         }

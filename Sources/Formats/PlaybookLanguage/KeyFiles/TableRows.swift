@@ -38,22 +38,24 @@ struct TableRows {
     private let separator: UInt8
     /// Whether spaces around cells are layout.
     private let isSpaced: Bool
-    private var place = 0
+    private var position = 0
     private var line = 1
 
     /// Before the separator in the first line of some tables, as in `sep=;`.
     static let mark = Array("sep=".utf8)
 
     init(_ text: [UInt8], separator: UInt8, isSpaced: Bool) {
-        (self.text, self.separator, self.isSpaced) = (text, separator, isSpaced)
+        self.text = text
+        self.separator = separator
+        self.isSpaced = isSpaced
         guard text.starts(with: Self.mark) else { return }
-        place = text.firstIndex(of: 0x0A).map { $0 + 1 } ?? text.count
+        position = text.firstIndex(of: 0x0A).map { $0 + 1 } ?? text.count
         line = 2
     }
 
     /// The next row; nil after the last one.
     mutating func next() throws(UnreadableKeys) -> Row? {
-        while place < text.count {
+        while position < text.count {
             var row = Row(line: line, cells: [])
             repeat { row.cells.append(try cell(row)) } while take(separator)
             endLine()
@@ -63,7 +65,7 @@ struct TableRows {
     }
 
     private mutating func cell(_ row: Row) throws(UnreadableKeys) -> Cell {
-        let start = place
+        let start = position
         let hasSpaceBefore = skipLayout()
         var cell = take(Self.quote) ? try quotedCell(row) : plainCell()
         cell.hasSpaceBefore = hasSpaceBefore
@@ -71,39 +73,39 @@ struct TableRows {
         guard isCellEnd else {
             throw row.problem("there is text after the closing quote; double each quote inside a quoted value")
         }
-        if isSpaced { cell.width = text[start..<place].count { !UTF8.isContinuation($0) } }
+        if isSpaced { cell.width = text[start..<position].count { !UTF8.isContinuation($0) } }
         return cell
     }
 
     private mutating func plainCell() -> Cell {
-        let start = place
-        while !isCellEnd { place += 1 }
-        if isSpaced { place = start + text[start..<place].withoutLastBlanks.count }
-        return Cell(text: Array(text[start..<place]))
+        let start = position
+        while !isCellEnd { position += 1 }
+        if isSpaced { position = start + text[start..<position].withoutLastBlanks.count }
+        return Cell(text: Array(text[start..<position]))
     }
 
     private mutating func quotedCell(_ row: Row) throws(UnreadableKeys) -> Cell {
         var cell = Cell(isQuoted: true)
-        while place < text.count {
+        while position < text.count {
             // Two quotes stand for one.
-            if take(Self.quote), place == text.count || text[place] != Self.quote { return cell }
-            if text[place] == 0x0A { line += 1 }
-            cell.text.append(text[place])
-            place += 1
+            if take(Self.quote), position == text.count || text[position] != Self.quote { return cell }
+            if text[position] == 0x0A { line += 1 }
+            cell.text.append(text[position])
+            position += 1
         }
         throw row.problem("a closing quote is missing")
     }
 
     /// Takes the spaces that are layout, and tells whether there were any.
     private mutating func skipLayout() -> Bool {
-        let start = place
-        while isSpaced, !isCellEnd, text[place].isBlank { place += 1 }
-        return place > start
+        let start = position
+        while isSpaced, !isCellEnd, text[position].isBlank { position += 1 }
+        return position > start
     }
 
-    private var isCellEnd: Bool { place == text.count || text[place] == separator || isLineEnd }
+    private var isCellEnd: Bool { position == text.count || text[position] == separator || isLineEnd }
 
-    private var isLineEnd: Bool { text[place] == 0x0A || text[place] == 0x0D }
+    private var isLineEnd: Bool { text[position] == 0x0A || text[position] == 0x0D }
 
     private mutating func endLine() {
         _ = take(0x0D)
@@ -112,8 +114,8 @@ struct TableRows {
     }
 
     private mutating func take(_ byte: UInt8) -> Bool {
-        guard place < text.count, text[place] == byte else { return false }
-        place += 1
+        guard position < text.count, text[position] == byte else { return false }
+        position += 1
         return true
     }
 

@@ -109,7 +109,9 @@ struct StepsChecker {
         var isList = loop != nil
         if var batch = step, batch.arguments[StepBatch.argument] != nil, let own = actions[batch.action]?.batchOutputs {
             findings += StepBatch.make(&batch, node)
-            (step, outputs, isList) = (batch, .record(ActionDeclaration.type(of: own.outputs)), false)
+            step = batch
+            outputs = .record(ActionDeclaration.type(of: own.outputs))
+            isList = false
         }
         for id in needs { replaceType(of: id) { $0.type } }
         if let id = checkedID(node) {

@@ -8,7 +8,10 @@ package struct ChatMessage: ScalarValue {
         /// Whether it can come from the cluster, and not only from the author or the caller of the playbook.
         package var isForeign: Bool
 
-        package init(_ text: String, isForeign: Bool) { (self.text, self.isForeign) = (text, isForeign) }
+        package init(_ text: String, isForeign: Bool) {
+            self.text = text
+            self.isForeign = isForeign
+        }
     }
 
     package var parts: [Part]

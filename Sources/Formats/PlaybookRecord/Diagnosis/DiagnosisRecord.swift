@@ -62,7 +62,10 @@ package struct DiagnosedMember: Sendable, Hashable, Codable {
     package var sinceStart: CountsSinceStart?
 
     package init(_ member: MemberReference, role: MemberRecord.Role, responds: Bool) {
-        (id, name, self.role, self.responds) = (member.id, member.shortName, role, responds)
+        id = member.id
+        name = member.shortName
+        self.role = role
+        self.responds = responds
     }
 }
 
@@ -132,7 +135,11 @@ package struct Finding: Sendable, Hashable, Codable {
         "if they are gone for good, or have lost their data, use \"do rebuild\""
 
     package init(_ cause: Cause, _ members: [String], _ problem: String, figures: String, now: String, later: String) {
-        (self.cause, self.members, self.problem) = (cause, members, problem)
-        (self.figures, self.now, self.later) = (figures, now, later)
+        self.cause = cause
+        self.members = members
+        self.problem = problem
+        self.figures = figures
+        self.now = now
+        self.later = later
     }
 }

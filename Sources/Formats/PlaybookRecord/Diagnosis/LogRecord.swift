@@ -32,7 +32,11 @@ package struct LogEvidence: Sendable, Hashable, Codable {
     package var isOver: Bool
 
     package init(first: Timestamp, last: Timestamp, count: Int, line: String, isOver: Bool) {
-        (self.first, self.last, self.count, self.line, self.isOver) = (first, last, count, line, isOver)
+        self.first = first
+        self.last = last
+        self.count = count
+        self.line = line
+        self.isOver = isOver
     }
 }
 
@@ -49,7 +53,11 @@ package struct TimelineEvent: Sendable, Hashable, Codable {
     package var text: String
 
     package init(_ kind: Kind, first: Timestamp, last: Timestamp, members: [String], text: String) {
-        (self.kind, self.first, self.last, self.members, self.text) = (kind, first, last, members, text)
+        self.kind = kind
+        self.first = first
+        self.last = last
+        self.members = members
+        self.text = text
     }
 }
 
@@ -63,6 +71,10 @@ package struct UnexplainedLines: Sendable, Hashable, Codable {
     package var line: String
 
     package init(members: [String], first: Timestamp, last: Timestamp, count: Int, line: String) {
-        (self.members, self.first, self.last, self.count, self.line) = (members, first, last, count, line)
+        self.members = members
+        self.first = first
+        self.last = last
+        self.count = count
+        self.line = line
     }
 }

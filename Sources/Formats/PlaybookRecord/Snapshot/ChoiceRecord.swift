@@ -13,7 +13,11 @@ package struct ChoiceRecord: Sendable, Codable {
     package var doubts: [String]
 
     package init(path: String, cluster: String?, time: Timestamp, revision: Int64?, doubts: [String]) {
-        (self.path, self.cluster, self.time, self.revision, self.doubts) = (path, cluster, time, revision, doubts)
+        self.path = path
+        self.cluster = cluster
+        self.time = time
+        self.revision = revision
+        self.doubts = doubts
         age = max(0, (Timestamp.now().milliseconds - time.milliseconds) / 1000)
     }
 

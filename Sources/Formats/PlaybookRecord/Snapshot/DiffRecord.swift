@@ -17,8 +17,12 @@ package struct DiffRecord: Sendable, Codable {
     package var omitted: Int
 
     package init(from: String, to: String, total: Counts, prefixes: [Counts], keys: [Key], omitted: Int) {
-        (self.from, self.to, self.total) = (from, to, total)
-        (self.prefixes, self.keys, self.omitted) = (prefixes, keys, omitted)
+        self.from = from
+        self.to = to
+        self.total = total
+        self.prefixes = prefixes
+        self.keys = keys
+        self.omitted = omitted
     }
 
     /// How many keys below a prefix differ.
@@ -60,7 +64,10 @@ package struct DiffRecord: Sendable, Codable {
         package var diff: [String]?
 
         package init(key: KeyText, change: Change, before: KeyText? = nil, after: KeyText? = nil) {
-            (self.key, self.change, self.before, self.after) = (key, change, before, after)
+            self.key = key
+            self.change = change
+            self.before = before
+            self.after = after
         }
     }
 }

@@ -14,6 +14,9 @@ package struct KeyExportRecord: Sendable, Codable {
     package var revision: Int64
 
     package init(path: String, source: String, keys: Int, revision: Int64) {
-        (self.path, self.source, self.keys, self.revision) = (path, source, keys, revision)
+        self.path = path
+        self.source = source
+        self.keys = keys
+        self.revision = revision
     }
 }

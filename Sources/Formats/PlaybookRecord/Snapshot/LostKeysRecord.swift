@@ -22,7 +22,10 @@ package struct LostKeysRecord: Sendable, Codable {
     package var guess: String?
 
     package init(firstRevision: Int64?, backup: String?, keys: [Key], omitted: Int) {
-        (self.firstRevision, self.backup, self.keys, self.omitted) = (firstRevision, backup, keys, omitted)
+        self.firstRevision = firstRevision
+        self.backup = backup
+        self.keys = keys
+        self.omitted = omitted
     }
 
     /// Losses that belong together, or all that only a backup shows.
@@ -48,9 +51,11 @@ package struct LostKeysRecord: Sendable, Codable {
         package var command = ""
 
         package init(time: Timestamp?, prefix: KeyText, deleted: Int, overwritten: Int, missing: Int) {
-            (self.time, self.prefix, self.deleted, self.overwritten, self.missing) = (
-                time, prefix, deleted, overwritten, missing
-            )
+            self.time = time
+            self.prefix = prefix
+            self.deleted = deleted
+            self.overwritten = overwritten
+            self.missing = missing
         }
     }
 
@@ -73,7 +78,10 @@ package struct LostKeysRecord: Sendable, Codable {
         package var proposed = false
 
         package init(source: Source, backup: String?, revision: Int64?, keys: Int) {
-            (self.source, self.backup, self.revision, self.keys) = (source, backup, revision, keys)
+            self.source = source
+            self.backup = backup
+            self.revision = revision
+            self.keys = keys
         }
     }
 
@@ -100,8 +108,12 @@ package struct LostKeysRecord: Sendable, Codable {
             leftOut: String? = nil
         ) {
             self.leftOut = leftOut
-            (self.key, self.object, self.change) = (key, object, change)
-            (self.exists, self.revision, self.time) = (exists, revision, time)
+            self.key = key
+            self.object = object
+            self.change = change
+            self.exists = exists
+            self.revision = revision
+            self.time = time
         }
     }
 }

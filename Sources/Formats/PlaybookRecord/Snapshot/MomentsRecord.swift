@@ -27,7 +27,9 @@ package struct MomentsRecord: Sendable, Codable {
     }
 
     package init(place: String, histories: [History], backups: [Snapshot] = []) {
-        (self.place, self.histories, self.backups) = (place, histories, backups)
+        self.place = place
+        self.histories = histories
+        self.backups = backups
     }
 
     /// Revisions that cannot be restored, although later ones are stored.
@@ -36,7 +38,8 @@ package struct MomentsRecord: Sendable, Codable {
         package var lastRevision: Int64
 
         package init(_ revisions: ClosedRange<Int64>) {
-            (firstRevision, lastRevision) = (revisions.lowerBound, revisions.upperBound)
+            firstRevision = revisions.lowerBound
+            lastRevision = revisions.upperBound
         }
     }
 
@@ -52,8 +55,11 @@ package struct MomentsRecord: Sendable, Codable {
         package var bytes: Int64
 
         package init(name: String, spans: [Span], snapshots: [Snapshot], segments: Int, bytes: Int64) {
-            (self.name, self.spans, self.snapshots) = (name, spans, snapshots)
-            (self.segments, self.bytes) = (segments, bytes)
+            self.name = name
+            self.spans = spans
+            self.snapshots = snapshots
+            self.segments = segments
+            self.bytes = bytes
         }
     }
 
@@ -64,8 +70,10 @@ package struct MomentsRecord: Sendable, Codable {
         package var lastRevision: Int64
 
         package init(from: Timestamp, to: Timestamp, firstRevision: Int64, lastRevision: Int64) {
-            (self.from, self.to) = (from, to)
-            (self.firstRevision, self.lastRevision) = (firstRevision, lastRevision)
+            self.from = from
+            self.to = to
+            self.firstRevision = firstRevision
+            self.lastRevision = lastRevision
         }
     }
 
@@ -77,7 +85,10 @@ package struct MomentsRecord: Sendable, Codable {
         package var bytes: Int64
 
         package init(path: String, taken: Timestamp, revision: Int64, bytes: Int64) {
-            (self.path, self.taken, self.revision, self.bytes) = (path, taken, revision, bytes)
+            self.path = path
+            self.taken = taken
+            self.revision = revision
+            self.bytes = bytes
         }
     }
 }
@@ -106,11 +117,15 @@ package struct KeyChangesRecord: Sendable, Codable {
 
     /// Says that changes which matter are missing.
     package mutating func fail(_ failure: FailureRecord) {
-        (verdict, exitCode, error) = (.failed, Verdict.failed.exitCode, failure)
+        verdict = .failed
+        exitCode = Verdict.failed.exitCode
+        error = failure
     }
 
     package init(place: String, changes: [Change], omitted: Int) {
-        (self.place, self.changes, self.omitted) = (place, changes, omitted)
+        self.place = place
+        self.changes = changes
+        self.omitted = omitted
     }
 
     package struct Change: Sendable, Codable {
@@ -122,7 +137,10 @@ package struct KeyChangesRecord: Sendable, Codable {
         package var before: Int64 { revision - 1 }
 
         package init(time: Timestamp, revision: Int64, key: KeyText, isDeletion: Bool) {
-            (self.time, self.revision, self.key, self.isDeletion) = (time, revision, key, isDeletion)
+            self.time = time
+            self.revision = revision
+            self.key = key
+            self.isDeletion = isDeletion
         }
     }
 }

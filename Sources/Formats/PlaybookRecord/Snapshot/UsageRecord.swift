@@ -69,7 +69,11 @@ package struct UsageRecord: Sendable, Codable {
         package var history: Int64
 
         package init(name: String, keys: Int, revisions: Int, live: Int64, history: Int64) {
-            (self.name, self.keys, self.revisions, self.live, self.history) = (name, keys, revisions, live, history)
+            self.name = name
+            self.keys = keys
+            self.revisions = revisions
+            self.live = live
+            self.history = history
         }
     }
 
@@ -80,7 +84,9 @@ package struct UsageRecord: Sendable, Codable {
         package var writers: [String]
 
         package init(key: KeyText, version: Int64, writers: [String]) {
-            (self.key, self.version, self.writers) = (key, version, writers)
+            self.key = key
+            self.version = version
+            self.writers = writers
         }
     }
 

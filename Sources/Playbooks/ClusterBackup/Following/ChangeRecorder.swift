@@ -28,12 +28,13 @@ package struct ChangeRecorder: Sendable {
     private var nextCount: ClosedRange<Timestamp>?
 
     /// - Parameter repeatsLast: whether the last known revision comes again, and shows if this is still the same past.
-    init(_ state: FollowerState, after look: ClusterLook, repeatsLast: Bool, now: Timestamp) {
+    init(_ state: ContinuousBackupState, after look: ClusterLook, repeatsLast: Bool, now: Timestamp) {
         segment = ChangeSegment(cluster: look.cluster, first: state.revision + 1)
         senders = [look.member]
         watched = look.member
         (start, digest) = repeatsLast ? (state.revision, state.digest) : (state.revision + 1, nil)
-        (isConfirmed, arrived) = (digest == nil, now)
+        isConfirmed = digest == nil
+        arrived = now
     }
 
     /// Adds the changes of a revision.
@@ -51,7 +52,8 @@ package struct ChangeRecorder: Sendable {
         guard update.revision <= segment.last + 1 else {
             throw EtcdError(.compacted, "the server skipped revision \(segment.last + 1)", outcome: .refused)
         }
-        (isConfirmed, self.digest) = (true, digest)
+        isConfirmed = true
+        self.digest = digest
         guard update.revision > segment.last else { return }
         segment.add(update.revision, changes, at: now.milliseconds)
         arrived = now
@@ -113,7 +115,7 @@ package struct ChangeRecorder: Sendable {
     /// Whether there is anything to store.
     var hasNews: Bool { isConfirmed && !segment.marks.isEmpty }
 
-    /// Without changes, the place still learns every five minutes that there are none.
+    /// Without changes, the store still learns every five minutes that there are none.
     func isWorthStoring(at now: Timestamp) -> Bool {
         hasNews && (segment.count > 0 || stored.map { now.since($0) >= .seconds(300) || now < $0 } ?? true)
     }
@@ -127,7 +129,8 @@ package struct ChangeRecorder: Sendable {
     mutating func next(at now: Timestamp) {
         let counts = segment.counts
         segment = ChangeSegment(cluster: segment.cluster, first: segment.last + 1)
-        (segment.counts, stored) = (counts, now)
+        segment.counts = counts
+        stored = now
         // Their durations can be stored twice, and memory is limited.
         if knownLeases.count > 100_000 { knownLeases = [] }
     }

@@ -1,10 +1,10 @@
-import BackupPlaces
+import BackupStorage
 package import ClusterObservation
 package import ClusterReading
 package import EtcdClient
 import PlaybookRecord
 
-/// What a follower asks of its cluster.
+/// What a `follow` process asks of its cluster.
 package protocol FollowedCluster: Sendable {
     /// The newest revision, confirmed by a quorum.
     func look(countingKeys: Bool) async throws(EtcdError) -> ClusterLook
@@ -35,7 +35,9 @@ package struct ClusterLook: Sendable {
     package var member: UInt64 = 0
 
     package init(cluster: UInt64, revision: Int64, keys: Int64?) {
-        (self.cluster, self.revision, self.keys) = (cluster, revision, keys)
+        self.cluster = cluster
+        self.revision = revision
+        self.keys = keys
     }
 }
 
@@ -59,7 +61,10 @@ package struct SnapshotOffer: Sendable {
         send:
             @escaping @concurrent @Sendable (SnapshotDownload, _ note: @Sendable (String) -> Void)
             async throws(StepFailure) -> Int64
-    ) { (self.revision, self.send) = (revision, send) }
+    ) {
+        self.revision = revision
+        self.send = send
+    }
 }
 
 /// A cluster behind a client.
@@ -79,7 +84,7 @@ package struct LiveCluster: FollowedCluster {
 
     package func compareMembers() async -> MemberComparison? {
         // Changes wait for the result, so a member that hangs must not take long.
-        let observer = ClusterObserver(whole, patience: .seconds(2))
+        let observer = ClusterObserver(whole, timeout: .seconds(2))
         guard let view = try? await observer.observe(tryingReads: false) else { return nil }
         return MemberComparison(view, await observer.revisionDifference(in: view, isThorough: false))
     }
@@ -126,7 +131,7 @@ package struct LiveCluster: FollowedCluster {
     package func offerSnapshot(atLeast start: Int64) async throws(StepFailure) -> SnapshotOffer {
         let view: ClusterView
         do { view = try await ClusterObserver(whole).observe(tryingReads: false) } catch {
-            // The follower connects again by itself, so the advice for an outage does not apply.
+            // The `follow` process connects again by itself, so the advice for an outage does not apply.
             throw error.kind == .unreachable ? StepFailure(.unreachable, error.message) : error
         }
         let others = Set(view.members.map(\.id).filter { allowed?.contains($0) == false })
@@ -139,7 +144,8 @@ package struct LiveCluster: FollowedCluster {
                 try await download.run(DirectReader(whole), endpoint, source: "\(source.reference)") { _ in }
             }.bytes
         }
-        (offer.members, offer.release) = (Set(view.members.map(\.id)), view.version)
+        offer.members = Set(view.members.map(\.id))
+        offer.release = view.version
         offer.size = view.members.compactMap { $0.status?.dbSize }.max() ?? 0
         // This call crashes members of 3.4, also if another member gets it.
         if view.members.allSatisfy({ $0.version.map { !ServerVersion.isOlder($0, "3.5.0") } ?? false }) {

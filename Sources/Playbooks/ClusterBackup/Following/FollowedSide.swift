@@ -26,7 +26,7 @@ package struct FollowedSide: Codable, Sendable, Equatable {
     }
 }
 
-/// Which members a follower reads from next.
+/// Which members a `follow` process reads from next.
 package struct SideChoice: Sendable {
     /// Nil if any member will do.
     package var side: FollowedSide?

@@ -1,15 +1,15 @@
 import PlaybookRecord
 
-/// Notices that the place is far behind the cluster, and that it has caught up.
+/// Notices that the store is far behind the cluster, and that it has caught up.
 struct UploadDelay: Sendable {
     enum News: Sendable {
         case behind(Duration)
         case caughtUp
     }
 
-    /// Everything that the cluster had at this time is at the place.
+    /// Everything that the cluster had at this time is at the store.
     var uploaded: Timestamp?
-    /// When the watch began. Before that, the cluster or the follower was away, which is reported as such.
+    /// When the watch began. Before that, the cluster or the `follow` process was away, which is reported as such.
     var connected: Timestamp?
     private var wasLate = false
     private var isReported = false

@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 package import ClusterReading
 import Digests
 import EtcdClient
@@ -31,7 +31,8 @@ package struct ExtractedKeys: Sendable {
 
     /// - Parameter keepsValues: if not, a long value is replaced by its digest.
     package init(keepsValues: Bool = true) throws(FileProblem) {
-        (entries, values) = (try SortedEntries(), try UnnamedFile())
+        entries = try SortedEntries()
+        values = try UnnamedFile()
         digests = keepsValues ? nil : Digester()
     }
 
@@ -112,7 +113,8 @@ package struct ExtractedKeys: Sendable {
         var (head, content) = (head, [UInt8]())
         let digest = digests?.digest(of: value)
         if digest == nil, value.count > Self.shortValue {
-            (head.start, head.size) = (end + piece.count, value.count)
+            head.start = end + piece.count
+            head.size = value.count
             piece += value
             if piece.count >= Self.pieceSize { try flush() }
         }
@@ -131,7 +133,8 @@ package struct ExtractedKeys: Sendable {
             let lease = content.loadUnaligned(as: Head.self).lease
             if hasLeases, lease != 0 { leases.append((Array(key), lease)) }
         }
-        (self.count, self.leases) = (count, leases)
+        self.count = count
+        self.leases = leases
     }
 
     private mutating func flush() throws(FileProblem) {
@@ -182,7 +185,8 @@ package struct ExtractedKeys: Sendable {
                 pair.createRevision = head.created
                 pairs.append((pair, head.start..<head.start + head.size))
             }
-            (waiting, page) = (pairs[...], page + 1)
+            waiting = pairs[...]
+            page = page + 1
         }
     }
 

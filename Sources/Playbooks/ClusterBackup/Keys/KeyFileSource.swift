@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 package import ClusterReading
 package import PlaybookLanguage
 package import PlaybookRecord
@@ -33,7 +33,7 @@ package struct KeyFileSource: Sendable {
 
     package init(_ from: String, _ reader: BackupReader) async throws(StepFailure) {
         let address = BackupAddress(from)
-        let path = reader.places.path(of: address)
+        let path = reader.stores.path(of: address)
         if let path, isFolder(path) {
             self.init(from, nil, KeyFileReader(path: path), ValueDigest(of: []))
             folder = try await FileThread.shared.run { () throws(StepFailure) in try Self.files(in: path) }
@@ -57,7 +57,7 @@ package struct KeyFileSource: Sendable {
     /// cannot take its lease away.
     package init(layers: [KeyFileSource], name: String) async throws(StepFailure) {
         var pairs: [KeyFile.Pair] = []
-        var places: [[UInt8]: Int] = [:]
+        var stores: [[UInt8]: Int] = [:]
         var size = 0
         var isCut = false
         var decrypted: Set<[UInt8]> = []
@@ -67,11 +67,11 @@ package struct KeyFileSource: Sendable {
                 for pair in part {
                     size += pair.key.count + pair.value.count
                     if ofLayer.contains(pair.key) { decrypted.insert(pair.key) } else { decrypted.remove(pair.key) }
-                    if let place = places[pair.key] {
+                    if let place = stores[pair.key] {
                         pairs[place].value = pair.value
                         if pair.lease != 0 { pairs[place].lease = pair.lease }
                     } else {
-                        places[pair.key] = pairs.count
+                        stores[pair.key] = pairs.count
                         pairs.append(pair)
                     }
                 }
@@ -103,7 +103,10 @@ package struct KeyFileSource: Sendable {
     }
 
     private init(_ from: String, _ local: LocalBackup?, _ file: KeyFileReader, _ digest: ValueDigest) {
-        (self.from, self.local, self.file, self.digest) = (from, local, file, digest)
+        self.from = from
+        self.local = local
+        self.file = file
+        self.digest = digest
     }
 
     /// The next pairs; nil after the last ones.
@@ -166,14 +169,14 @@ package struct KeyFileSource: Sendable {
     /// The pairs of several files, which fit into memory.
     private func read(_ files: [String], _ folder: String) throws(StepFailure) -> KeyPairs {
         var all = KeyPairs()
-        var places: [[UInt8]: String] = [:]
+        var stores: [[UInt8]: String] = [:]
         var size = 0
         for path in files {
             var file = KeyFileReader(path: path)
             while let pairs = try Self.read(&file, path, declaredSecrets) {
                 for index in pairs.indices {
                     let pair = pairs[index]
-                    if let other = places.updateValue(path, forKey: pair.key) {
+                    if let other = stores.updateValue(path, forKey: pair.key) {
                         throw StepFailure(.file, "\(other) and \(path) both contain \(KeyText(pair.key))")
                     }
                     size += pairs.size(at: index)

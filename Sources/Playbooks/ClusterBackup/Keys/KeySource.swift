@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 package import ClusterReading
 package import EtcdClient
 package import PlaybookLanguage
@@ -55,10 +55,12 @@ package struct KeySource: Sendable {
         case .memory: return false
         case .range(var pages, let cluster):
             guard let pairs = try await pages.next(cluster) else { return false }
-            (page, origin) = (pairs[...], .range(pages, cluster))
+            page = pairs[...]
+            origin = .range(pages, cluster)
         case .extracted(var reader):
             guard let pairs = try await reader.next() else { return false }
-            (page, origin) = (pairs[...], .extracted(reader))
+            page = pairs[...]
+            origin = .extracted(reader)
         case .file(var file, let prefix):
             guard let pairs = try await file.next() else { return false }
             if let other = pairs.indices.first(where: { !pairs.key(at: $0).starts(with: prefix) }) {
@@ -72,7 +74,9 @@ package struct KeySource: Sendable {
             // A file is read in several parts only if it is sorted.
             var places = Array(pairs.indices)
             if !pairs.isSorted { places.sort { pairs.key(at: $0).lexicographicallyPrecedes(pairs.key(at: $1)) } }
-            (part, order, origin) = (pairs, places[...], .file(file, prefix: prefix))
+            part = pairs
+            order = places[...]
+            origin = .file(file, prefix: prefix)
         }
         return true
     }
@@ -88,7 +92,9 @@ package struct KeyComparison: Sendable {
     private var needs = (first: true, second: true)
 
     package init(_ first: KeySource, _ second: KeySource, renamed: @escaping @Sendable ([UInt8]) -> [UInt8] = { $0 }) {
-        (self.first, self.second, self.renamed) = (first, second, renamed)
+        self.first = first
+        self.second = second
+        self.renamed = renamed
     }
 
     /// The next key by its name in the second source, with its pair in each source that has it; nil after the last one.
@@ -118,7 +124,10 @@ package struct KeyFileWriter {
     /// How many keys were written.
     package private(set) var count: Int64 = 0
 
-    package init(_ file: BackupWriter, isYAML: Bool) { (self.file, self.isYAML) = (file, isYAML) }
+    package init(_ file: BackupWriter, isYAML: Bool) {
+        self.file = file
+        self.isYAML = isYAML
+    }
 
     /// Whether a file with this name is written as YAML, and not as JSON.
     package static func isYAML(_ name: String) -> Bool { name.hasSuffix(".yaml") || name.hasSuffix(".yml") }

@@ -47,7 +47,8 @@ package struct SortedEntries: Sendable {
     /// Merges all that was added, and calls `body` with each entry that remains.
     package mutating func finish(_ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Void) throws(FileProblem) {
         try endRun()
-        (open, starts) = ([], [])
+        open = []
+        starts = []
         // The next key is that of the last cursor; of equal keys, that of the latest run.
         var cursors: [Cursor] = []
         func insert(_ cursor: Cursor) throws(FileProblem) {
@@ -155,7 +156,10 @@ private final class Cursor {
     private var page = UnsafeMutableRawBufferPointer.allocate(byteCount: 0, alignment: 1)
     private var (start, end) = (0, 0)
 
-    init(_ run: [Range<Int>], number: Int) { (pages, self.number) = (run[...], number) }
+    init(_ run: [Range<Int>], number: Int) {
+        pages = run[...]
+        self.number = number
+    }
 
     deinit { page.deallocate() }
 

@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 import Digests
 package import PlaybookLanguage
 package import PlaybookRecord

@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 import EtcdSnapshot
 package import PlaybookRecord
 

@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 import EtcdSnapshot
 package import PlaybookRecord
 
@@ -23,7 +23,7 @@ struct ChangeScan {
 
     /// - Parameter take: gets each event with the index of its lineage.
     init(
-        _ place: FollowedPlace, _ reader: BackupReader, of selection: KeySelection, since: Timestamp?,
+        _ place: ContinuousBackupStore, _ reader: BackupReader, of selection: KeySelection, since: Timestamp?,
         _ display: any WorkDisplay, _ take: (Int, Event) -> Void
     ) async throws(BackupProblem) {
         self.since = since
@@ -57,7 +57,7 @@ struct ChangeScan {
         }
     }
 
-    private func segments(of lineage: Lineage) -> [FollowedPlace.Segment] {
+    private func segments(of lineage: Lineage) -> [ContinuousBackupStore.Segment] {
         let all = lineage.histories.flatMap(\.segments).sorted { ($0.first, $0.time) < ($1.first, $1.time) }
         // Names have whole seconds.
         return since.map { since in Array(all.drop { $0.time.adding(.seconds(1)) < since }) } ?? all
@@ -106,7 +106,7 @@ extension KeyChangesRecord {
     ///   - since: nil for all that is stored.
     ///   - limit: how many of the newest changes to keep.
     package init(
-        _ place: FollowedPlace, _ reader: BackupReader, of selection: KeySelection, onlyDeletions: Bool,
+        _ place: ContinuousBackupStore, _ reader: BackupReader, of selection: KeySelection, onlyDeletions: Bool,
         since: Timestamp? = nil,
         limit: Int, _ display: any WorkDisplay
     ) async throws(BackupProblem) {
@@ -125,13 +125,15 @@ extension KeyChangesRecord {
                 $0.revision == revision || $0.isDeletion && change.isDeletion && time.since($0.time) <= Incidents.pause
             }
             if isTogether != true { first = change }
-            (lineage, count) = (index, count + 1)
+            lineage = index
+            count = count + 1
             changes.append(change)
             // Few are kept, however many there are.
             if changes.count > 2 * limit { changes.removeFirst(changes.count - limit) }
         }
         self.init(place: "\(place.address)", changes: changes.suffix(limit), omitted: max(count - limit, 0))
-        (revisionBefore, self.since) = (first?.before, since)
+        revisionBefore = first?.before
+        self.since = since
         if scan.lineages.count > 1, let lineage, let before = first?.before {
             let own = scan.lineages[lineage].histories
             let found = own.last { $0.spans.contains { $0.revisions.contains(before) } } ?? own.last

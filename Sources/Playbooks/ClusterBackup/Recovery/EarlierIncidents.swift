@@ -70,7 +70,8 @@ struct EarlierIncidents {
                     + (last.events.count <= usual ? last.events : []), isRoutine: true))
         found.removeAll { $0.events.count <= usual }
         guard last.events.count <= usual else { return found + [last] }
-        (last.isRoutine, last.isAlternative) = (true, true)
+        last.isRoutine = true
+        last.isAlternative = true
         all.append(last)
         return found
     }

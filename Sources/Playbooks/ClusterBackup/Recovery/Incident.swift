@@ -9,7 +9,10 @@ package struct IncidentName: Sendable, Hashable, CustomStringConvertible {
     /// Nil for what ``EarlierIncidents`` selects, which can be routine.
     let scope: Scope?
 
-    package init(_ revisions: ClosedRange<Int64>, _ scope: Scope?) { (self.revisions, self.scope) = (revisions, scope) }
+    package init(_ revisions: ClosedRange<Int64>, _ scope: Scope?) {
+        self.revisions = revisions
+        self.scope = scope
+    }
 
     package var description: String {
         "\(revisions.lowerBound)\(revisions.count > 1 ? "-\(revisions.upperBound)" : "")\(scope.map { ":\($0)" } ?? "")"
@@ -45,7 +48,9 @@ struct Incident: Sendable {
         revisions = events[0].loss.revision...(all.map(\.loss.completed).max() ?? 0)
         let area = Self.area(of: Self.prefix(of: events.map(\.loss.key)))
         series = Series(area: area, isDeletion: all.contains(where: \.loss.isDeletion), changesSeveral: seen.count > 1)
-        (created, self.isRoutine, self.isAlternative) = (events.map(\.created).min() ?? 0, isRoutine, isAlternative)
+        created = events.map(\.created).min() ?? 0
+        self.isRoutine = isRoutine
+        self.isAlternative = isAlternative
     }
 
     var name: IncidentName { IncidentName(revisions, scope) }

@@ -168,7 +168,8 @@ struct Incidents {
                 created = min(created, request.created)
             } else {
                 runs.append([request])
-                (keys, created) = (Set(own), request.created)
+                keys = Set(own)
+                created = request.created
             }
         }
         return runs.reversed().map { $0.reversed() }

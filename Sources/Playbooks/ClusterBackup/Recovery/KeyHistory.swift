@@ -20,7 +20,10 @@ package struct KeyHistory: Sendable {
         package internal(set) var completed: Int64
 
         package init(key: [UInt8], revisions: ClosedRange<Int64>, isDeletion: Bool, exists: Bool) {
-            (self.key, self.revisions, self.isDeletion, self.exists) = (key, revisions, isDeletion, exists)
+            self.key = key
+            self.revisions = revisions
+            self.isDeletion = isDeletion
+            self.exists = exists
             completed = revisions.upperBound + 1
         }
 
@@ -69,7 +72,10 @@ package struct KeyHistory: Sendable {
     /// Later losses do not displace those up to this revision, so that its incidents stay as they were.
     private let last: Int64
 
-    package init(from first: Int64, to last: Int64? = nil) { (self.first, self.last) = (first, last ?? .max) }
+    package init(from first: Int64, to last: Int64? = nil) {
+        self.first = first
+        self.last = last ?? .max
+    }
 
     /// The last loss of each key, the newest first.
     package var losses: [Loss] {
@@ -131,7 +137,8 @@ package struct KeyHistory: Sendable {
             state.events[index].loss.exists = value != nil
             if isNew, state.events[index].comeback == nil { state.events[index].comeback = revision }
             guard hash != nil, hash == state.events[index].value else { continue }
-            (state.events[index].undone, event.isReversal) = (state.events[index].undone ?? revision, true)
+            state.events[index].undone = state.events[index].undone ?? revision
+            event.isReversal = true
         }
         if isNew {
             state.created = revision
@@ -146,7 +153,9 @@ package struct KeyHistory: Sendable {
             }
             state.events.append(event)
         }
-        (state.written, state.lease, state.value) = (revision, lease, hash ?? state.value)
+        state.written = revision
+        state.lease = lease
+        state.value = hash ?? state.value
         state.isEnding = isEnding && value != nil
         if let value { state.isRecreated = Self.isRecreated(key, value) }
         states[key] = state

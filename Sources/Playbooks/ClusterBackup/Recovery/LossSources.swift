@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterReading
 import EtcdClient
 import EtcdSnapshot
@@ -90,7 +90,7 @@ extension LostKeysSearch {
         }
         if let moment, let place = folder.followed { return [.state(try await state(at: moment, of: place, from))] }
         let identities = try await StepFailure.wrapping { [from] () async throws(BackupProblem) in
-            try await from.reader.places.identities(of: folder.backups)
+            try await from.reader.stores.identities(of: folder.backups)
         }
         // Other clusters can have backups in the same folder.
         let members = Set((try? await client.memberList().members.map(\.id)) ?? [])
@@ -118,7 +118,7 @@ extension LostKeysSearch {
         var own: [LossSource] = []
         do throws(StepFailure) {
             var stretch = try await ownHistory(continuing: current.map { stretches[$0] })
-            // The cluster may still have what the place has lost.
+            // The cluster may still have what the store has lost.
             if stretch.stored != nil,
                 stretches.count(where: \.isOfCluster) > 1
                     || stretch.entries.contains(where: { $0.leftOut == .notStored })
@@ -162,7 +162,8 @@ extension LostKeysSearch {
             throw failure
         }
         var stretch = stored.flatMap { $0.history.first == history.first ? $0 : nil } ?? .init(history: history)
-        (stretch.history, stretch.isOfCluster) = (history, true)
+        stretch.history = history
+        stretch.isOfCluster = true
         return stretch
     }
 
@@ -172,7 +173,7 @@ extension LostKeysSearch {
     )
 
     /// Reads no more files than the search needs. It begins at a snapshot, so that it meets each file that a restore needs.
-    private func recent(in place: FollowedPlace, _ reader: BackupReader) async throws(StepFailure) -> Stored {
+    private func recent(in place: ContinuousBackupStore, _ reader: BackupReader) async throws(StepFailure) -> Stored {
         var starts = place.histories.flatMap(\.snapshots).map(\.time).sorted(by: >).dropLast()
         if case .time(let time)? = since {
             starts = starts.filter { $0 <= time }.prefix(1)
@@ -211,7 +212,7 @@ extension LostKeysSearch {
     }
 
     private func stored(
-        in place: FollowedPlace, since: Timestamp?, _ reader: BackupReader, _ display: any WorkDisplay
+        in place: ContinuousBackupStore, since: Timestamp?, _ reader: BackupReader, _ display: any WorkDisplay
     ) async throws(StepFailure) -> Stored {
         var (stretches, owners): ([LossSource.Stretch], [Int]) = ([], [])
         let scan = try await StepFailure.wrapping { () async throws(BackupProblem) in
@@ -248,7 +249,8 @@ extension LostKeysSearch {
                 history.spans.map { (span: $0, backup: "\(lineages.count == 1 ? place.address : history.address)") }
             }
             for (var stretch, owner) in zip(stretches, owners) where owner == index {
-                (stretch.spans, stretch.isOfCluster) = (spans.map { ($0.span.revisions, $0.backup) }, index == own)
+                stretch.spans = spans.map { ($0.span.revisions, $0.backup) }
+                stretch.isOfCluster = index == own
                 found.append(stretch)
             }
             var ends: Set<Int64> = []

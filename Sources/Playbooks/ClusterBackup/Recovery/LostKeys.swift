@@ -120,7 +120,8 @@ package struct LostKeys: Sendable {
                     revision: entry.origin.isState ? nil : entry.loss.revision, time: entry.times?.lowerBound,
                     leftOut: entry.leftOut?.words)
             }, omitted: max(entries.count - limit, 0) + omitted)
-        (record.states, record.guess) = (states, guess)
+        record.states = states
+        record.guess = guess
         let places = Dictionary(zip(entries.prefix(limit).map(\.loss.key), 0..<limit)) { first, _ in first }
         let rows = [false, true].flatMap { kind in incidents.filter { $0.record.routine == kind }.prefix(max(limit, 50))
         }
@@ -166,7 +167,8 @@ package struct LostKeys: Sendable {
         let ends = Dictionary(proposed.lazy.compactMap { key in key.times.map { (key.before, $0.lowerBound) } }) { $1 }
         let used = parts.map { origin, keys in
             var state = candidates.first { $0.origin == origin }?.state ?? origin.state(until: ends[origin])
-            (state.keys, state.proposed) = (keys.count, true)
+            state.keys = keys.count
+            state.proposed = true
             return state
         }
         let others = candidates.filter { candidate in

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterReading
 import EtcdClient
 import PlaybookRecord
@@ -10,7 +10,7 @@ extension LostKeysSearch {
     }
 
     /// A moment of a continuous backup; or of the cluster that it follows, if only that has the revision.
-    func state(at moment: Moment, of place: FollowedPlace, _ from: BackupSource) async throws(StepFailure)
+    func state(at moment: Moment, of place: ContinuousBackupStore, _ from: BackupSource) async throws(StepFailure)
         -> LossSource.State
     {
         let named = LossSource.State(origin: .init(backup: from.name, isState: true), moment: moment)
@@ -60,7 +60,8 @@ extension LostKeysSearch {
     private func isKept(_ revision: Int64) async throws(StepFailure) -> Bool {
         guard try await revision <= header().revision else { return false }
         var request = GetRequest(.key(selection.readableKey))
-        (request.revision, request.countOnly) = (revision, true)
+        request.revision = revision
+        request.countOnly = true
         return try await cluster.getIfKept(request) != nil
     }
 

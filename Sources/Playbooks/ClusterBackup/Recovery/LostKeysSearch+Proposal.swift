@@ -62,7 +62,8 @@ extension LostKeysSearch {
         var events: [KeyHistory.Event] = []
         for var event in stretch.history.events {
             guard let last = known[event.loss.key] else { continue }
-            (event.loss.exists, event.loss.lease) = (last.exists, event.loss.lease ?? last.lease)
+            event.loss.exists = last.exists
+            event.loss.lease = event.loss.lease ?? last.lease
             if routine(stretch.entry(event.loss), found) == nil { events.append(event) }
         }
         let incidents = Incidents(events, of: stretch)
@@ -74,7 +75,8 @@ extension LostKeysSearch {
         var reversals: [Int: Int64] = [:]
         for (index, entry) in entries.enumerated() {
             let key = entry.loss.key
-            (entries[index].incident, entries[index].changed) = (names[key], stretch.history.lastChange(of: key))
+            entries[index].incident = names[key]
+            entries[index].changed = stretch.history.lastChange(of: key)
             entries[index].isDamaged =
                 (names[key] != nil || entry.leftOut == .wasEnding) && !stretch.history.isRecreated(key)
             entries[index].isLeased = stretch.history.isLeased(key)
@@ -191,13 +193,15 @@ extension LostKeysSearch {
                 continue
             }
             var entry = stretch.entry(event.loss)
-            (entry.incident, entry.changed) = (incident.name, entries[index].changed)
+            entry.incident = incident.name
+            entry.changed = entries[index].changed
             entry.isDamaged = !stretch.history.isBack(event) && !stretch.history.isRecreated(event.loss.key)
             if first.isAvailable, entry.isAvailable, isOneState || event.loss.revisions.contains(before) {
                 entry.origin = first.before
                 if event.created > before {
                     // Only its own name selects this key.
-                    (entry.leftOut, entry.incident) = (.later, nil)
+                    entry.leftOut = .later
+                    entry.incident = nil
                 } else if !event.loss.revisions.contains(before) {
                     older.append(entry)
                 }
@@ -239,8 +243,10 @@ extension LostKeysSearch {
         for incident in [chosen].compactMap(\.self) + ordered {
             let (first, losses) = (stretch.entry(incident.events[0].loss), incident.events.map(\.loss))
             var row = LostKeysRecord.Incident(losses, time: first.times?.lowerBound)
-            (row.firstRevision, row.lastRevision) = (incident.revisions.lowerBound, incident.revisions.upperBound)
-            (row.routine, row.proposed) = (incident.isRoutine, incident.name == chosen?.name)
+            row.firstRevision = incident.revisions.lowerBound
+            row.lastRevision = incident.revisions.upperBound
+            row.routine = incident.isRoutine
+            row.proposed = incident.name == chosen?.name
             found.incidents.append((row, incident.name, losses))
             guard found.candidates.count < 8, !incident.isRoutine, first.isAvailable,
                 open(incident, stretch.history) > 0,
@@ -274,7 +280,8 @@ extension LostKeysSearch {
         for index in later {
             guard let lease = leases[entries[index].loss.key] else { continue }
             var entry = entries[index]
-            (entry.origin, entry.loss.lease) = (origin, lease)
+            entry.origin = origin
+            entry.loss.lease = lease
             earlier[index] = entry
         }
         try await lookUpLeases(of: Array(earlier.values), &found)

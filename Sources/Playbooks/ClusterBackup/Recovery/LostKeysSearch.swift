@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 package import ClusterReading
 package import EtcdClient
 import EtcdSnapshot
@@ -29,7 +29,10 @@ package struct LostKeysSearch: Sendable {
 
     package init(_ client: EtcdClient, for selection: KeySelection, in from: BackupSource?, _ display: any WorkDisplay)
     {
-        (self.client, self.selection, self.from, self.display) = (client, selection, from, display)
+        self.client = client
+        self.selection = selection
+        self.from = from
+        self.display = display
     }
 
     var cluster: DirectReader { DirectReader(client) }
@@ -259,7 +262,9 @@ package struct LostKeysSearch: Sendable {
     private func add(_ state: LossSource.State, isOnly: Bool, to found: inout Findings) async throws(StepFailure) {
         let (keys, opened): (ExtractedKeys, LossSource.State)
         if state.origin.backup == nil, let revision = state.revision {
-            (keys, opened, found.first) = (try await ownKeys(at: revision), state, revision + 1)
+            keys = try await ownKeys(at: revision)
+            opened = state
+            found.first = revision + 1
         } else {
             do throws(BackupProblem) { (keys, opened) = try await read(state) } catch {
                 guard !isOnly, [.damaged, .database(.damaged)].contains(error.kind) else { throw StepFailure(error) }
@@ -269,7 +274,10 @@ package struct LostKeysSearch: Sendable {
         }
         let origin = opened.origin
         var candidate = origin.state(until: nil)
-        if origin.revision == nil { (candidate.source, candidate.revision) = (.snapshot, state.revision) }
+        if origin.revision == nil {
+            candidate.source = .snapshot
+            candidate.revision = state.revision
+        }
         candidate.time = opened.time
         var (hasLoss, reader, lost) = (false, keys.reader, [KeyHistory.Loss]())
         while let part = try await reader.next() {
@@ -297,7 +305,9 @@ package struct LostKeysSearch: Sendable {
         found.candidates.append((origin, candidate))
         if !isOnly, !namesKeys, since == nil, !lost.isEmpty {
             var row = LostKeysRecord.Incident(lost, time: opened.time)
-            (row.backup, row.backupRevision, row.proposed) = (origin.backup, origin.revision, !found.isComplete)
+            row.backup = origin.backup
+            row.backupRevision = origin.revision
+            row.proposed = !found.isComplete
             found.incidents.insert((row, nil, lost), at: min(found.isComplete ? 1 : 0, found.incidents.count))
             // A deletion that began before the history goes on in this backup, and is counted already.
             let isFurther = found.isComplete || found.openIncidents == 0
@@ -344,14 +354,15 @@ package struct LostKeysSearch: Sendable {
         guard var source = from, let name = state.origin.backup else {
             throw BackupProblem(.missing, "there is no backup")
         }
-        (source.name, source.moment) = (name, state.moment ?? state.origin.revision.map(Moment.revision))
+        source.name = name
+        source.moment = state.moment ?? state.origin.revision.map(Moment.revision)
         let backup = try await OpenedBackup.open(source, display)
         var state = state
         if let choice = backup.choice, let moment = choice.moment, state.moment != nil {
             if let objection = choice.objection(naming: "--from") { throw objection }
-            (state.origin.backup, state.origin.revision, state.time) = (
-                "\(moment.source)", moment.revision, moment.time
-            )
+            state.origin.backup = "\(moment.source)"
+            state.origin.revision = moment.revision
+            state.time = moment.time
             display.tell(choice)
         }
         return (try await ExtractedKeys(selection, of: backup), state)

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterObservation
 package import ClusterReading
 package import EtcdClient
@@ -19,12 +19,14 @@ package struct OwnHistory: Sendable {
     /// How many revisions are watched without looking for a gentler way.
     package var shortHistory: Int64 = 2_000
     /// How long a watch of the chosen keys may take, before one of all keys continues it.
-    package var patience = Duration.seconds(10)
+    package var timeout = Duration.seconds(10)
 
     /// - Parameter last: the last revision of the incident that must be found.
     package init(_ client: EtcdClient, of selection: KeySelection, to last: Int64? = nil) {
         self.last = last
-        (self.client, self.selection, cluster) = (client, selection, DirectReader(client))
+        self.client = client
+        self.selection = selection
+        cluster = DirectReader(client)
     }
 
     /// The keys, if they are few enough to look each one up.
@@ -108,7 +110,8 @@ package struct OwnHistory: Sendable {
         if readsSnapshots,
             let read = await readSnapshot(revisions, continuing: history)
         {
-            (history, next) = (read.history, max(next, read.last + 1))
+            history = read.history
+            next = max(next, read.last + 1)
         }
         guard next <= revisions.upperBound else { return }
         // With all keys, each revision has an event, which shows when the newest one has arrived. Older releases may report
@@ -136,7 +139,9 @@ package struct OwnHistory: Sendable {
                     break
                 }
                 var deletion = KeyValue(key: key, value: [])
-                (deletion.modRevision, deletion.version, revision) = (last + 1, 0, last)
+                deletion.modRevision = last + 1
+                deletion.version = 0
+                revision = last
                 changes.append(deletion)
                 continue
             }
@@ -178,7 +183,8 @@ package struct OwnHistory: Sendable {
 
     private static func count(_ key: [UInt8], at revision: Int64) -> GetRequest {
         var request = GetRequest(.key(key))
-        (request.revision, request.countOnly) = (revision, true)
+        request.revision = revision
+        request.countOnly = true
         return request
     }
 
@@ -215,7 +221,7 @@ package struct OwnHistory: Sendable {
         var next = revisions.lowerBound
         do {
             let request = WatchRequest(range, startRevision: next)
-            try await client.watch(request, options: isWhole ? .default : .timeout(patience)) { watch in
+            try await client.watch(request, options: isWhole ? .default : .timeout(timeout)) { watch in
                 let asking: @Sendable () async -> Void = { if !isWhole { await Self.keepAsking(watch) } }
                 try await alongside(asking) { _ in
                     while next <= revisions.upperBound {

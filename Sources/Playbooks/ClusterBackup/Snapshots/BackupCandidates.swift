@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import EtcdSnapshot
 import PlaybookLanguage
 import PlaybookRecord
@@ -20,18 +20,19 @@ struct BackupCandidates {
     private(set) var gaps: [String] = []
 
     /// So many files are fetched at most to find the backup before the newest one.
-    private static let patience = 4
+    private static let timeout = 4
 
     init(_ folder: BackupFolder, _ source: BackupSource, _ display: any WorkDisplay) async throws(BackupProblem) {
-        (self.source, self.display) = (source, display)
-        let all = try await source.reader.places.identities(of: folder.backups)
+        self.source = source
+        self.display = display
+        let all = try await source.reader.stores.identities(of: folder.backups)
         // Folders further down in a bucket can be those of other clusters.
         let depth = "\(source.address.appending(""))".count
         let direct = Set(all.filter { !$0.path.dropFirst(depth).contains("/") })
         let related = direct.union(BackupIdentity.series(all).filter { !direct.isDisjoint(with: $0) }.joined())
         let takesAll = direct.isEmpty && folder.followed == nil
         own = all.filter { takesAll || related.contains($0) }
-        let times = try await source.reader.places.times(of: folder.aside.map(\.address))
+        let times = try await source.reader.stores.times(of: folder.aside.map(\.address))
         aside =
             zip(folder.aside, times).map { ("\($0.address)", $1, $0.reason) }
             + all.filter { !takesAll && !related.contains($0) }.map { ($0.path, $0.taken, BackupFolder.furtherDown) }
@@ -41,7 +42,7 @@ struct BackupCandidates {
 
     /// The newest one that is not left out; nil if there is none after `time`, in milliseconds.
     mutating func next(after time: Int64, without left: Set<String>) async -> OpenedBackup.Choice? {
-        var budget = Self.patience
+        var budget = Self.timeout
         while true {
             let found = NewestBackups(own)
             guard let index = found.backups.firstIndex(where: { !left.contains($0.path) && $0.taken > time }) else {
@@ -58,7 +59,7 @@ struct BackupCandidates {
                 }
                 gaps.append(
                     """
-                    \(first.path) is not compared with an earlier backup: the \(Self.patience) files before it belong \
+                    \(first.path) is not compared with an earlier backup: the \(Self.timeout) files before it belong \
                     to other clusters, or cannot be read; give each cluster its own directory
                     """)
             }
@@ -93,7 +94,7 @@ struct BackupCandidates {
         guard let previous = known.first, previous.revision <= chosen.revision else { return nil }
         let advice = "The newer backup is used; to use the earlier one, specify its path"
         // Whoever restores a cluster must not wait until a whole directory has been read.
-        var counts = KeyCounts(source.reader.places, reading: 4 << 30)
+        var counts = KeyCounts(source.reader.stores, reading: 4 << 30)
         let keys = await counts.count(in: chosen)
         for backup in known {
             if let keys, let before = await counts.count(in: backup),
@@ -139,8 +140,10 @@ struct BackupCandidates {
         examined.insert(backup.path)
         guard let index = own.firstIndex(of: backup) else { return }
         let address = BackupAddress(backup.path)
-        if let notes = await source.reader.places.notesInHeader(of: address) {
-            (own[index].members, own[index].revision, own[index].marks) = (notes.members, notes.revision, notes.marks)
+        if let notes = await source.reader.stores.notesInHeader(of: address) {
+            own[index].members = notes.members
+            own[index].revision = notes.revision
+            own[index].marks = notes.marks
             own[index].complete(with: notes)
             return
         }
@@ -148,9 +151,9 @@ struct BackupCandidates {
             let file = try await OpenedBackup.open(file: address, source.reader, display).file
             if isFirst { fetched = (backup.path, .success(file)) }
             let content = try await OpenedBackup(file, name: backup.path, display).identity()
-            (own[index].members, own[index].revision, own[index].marks) = (
-                content.members, content.revision, content.marks
-            )
+            own[index].members = content.members
+            own[index].revision = content.revision
+            own[index].marks = content.marks
         } catch {
             if !isFirst {
                 let advice = error.advice.isEmpty ? "" : "; \(error.advice)"

@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 import EtcdSnapshot
 import PlaybookRecord
 
@@ -10,7 +10,9 @@ package struct BackupSource: Sendable {
     package var reader: BackupReader
 
     package init(_ name: String, at moment: Moment? = nil, _ reader: BackupReader) {
-        (self.name, self.moment, self.reader) = (name, moment, reader)
+        self.name = name
+        self.moment = moment
+        self.reader = reader
     }
 
     package var address: BackupAddress { BackupAddress(name) }
@@ -19,7 +21,7 @@ package struct BackupSource: Sendable {
     ///
     /// - Throws: if it is a folder without any, or does not have moments although one is named.
     package func folder() async throws(BackupProblem) -> BackupFolder? {
-        let folder = try await reader.places.folder(at: address)
+        let folder = try await reader.stores.folder(at: address)
         guard moment == nil || folder?.followed != nil else {
             throw try await withoutMoments(folder?.backups ?? [])
         }
@@ -45,7 +47,7 @@ package struct BackupSource: Sendable {
                 .configuration, "\(name) is not a continuous backup, so it contains only one point in time",
                 advice: "specify the destination of etcd-playbook follow, or omit the time and the revision")
         }
-        let before = try await reader.places.identities(of: backups).filter { backup in
+        let before = try await reader.stores.identities(of: backups).filter { backup in
             switch moment {
             case .time(let time): backup.taken <= time.milliseconds
             case .revision(let revision): !backup.members.isEmpty && backup.revision <= revision

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import EtcdSnapshot
 import PlaybookRecord
 
@@ -20,7 +20,7 @@ package struct ConnectedCluster: Sendable {
         _ folder: BackupFolder, _ source: BackupSource,
         newest: (BackupFolder) async throws(BackupProblem) -> OpenedBackup
     ) async throws(BackupProblem) -> OpenedBackup {
-        let identities = try await source.reader.places.identities(of: folder.backups)
+        let identities = try await source.reader.stores.identities(of: folder.backups)
         let series = BackupIdentity.series(identities)
         let lineages = try await folder.followed?.lineages(source.reader) ?? []
         let own = series.filter { $0.contains(where: isOwn) }.joined()

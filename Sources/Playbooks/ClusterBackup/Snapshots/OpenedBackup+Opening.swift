@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 package import ClusterObservation
 package import ClusterReading
 package import EtcdClient
@@ -89,7 +89,7 @@ extension OpenedBackup {
                 if skipsDamaged, candidates.count + ways.count > 1 {
                     _ = try await backup.read("Checking") { database throws(SnapshotError) in try database.summarize() }
                 }
-                choice.gaps.forEach(source.reader.places.noteGap)
+                choice.gaps.forEach(source.reader.stores.noteGap)
                 return backup
             } catch {
                 guard skipsDamaged, [.damaged, .database(.damaged)].contains(error.kind) || error.archive != nil else {
@@ -102,7 +102,7 @@ extension OpenedBackup {
         if !ways.isEmpty {
             let (file, restored) = try await restore(ways, source, gaps: [], display)
             let choice = completed(restored)
-            choice.gaps.forEach(source.reader.places.noteGap)
+            choice.gaps.forEach(source.reader.stores.noteGap)
             return OpenedBackup(file, name: source.name, choice: choice, display)
         }
         throw damaged.first ?? BackupProblem(.missing, "\(source.name) has no backup")

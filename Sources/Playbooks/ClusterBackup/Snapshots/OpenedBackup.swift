@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 package import EtcdSnapshot
 package import PlaybookRecord
 import Synchronization
@@ -68,7 +68,10 @@ package final class OpenedBackup: Sendable {
     private let isWhole = Mutex<Bool?>(nil)
 
     package init(_ file: LocalBackup, name: String, choice: Choice? = nil, _ display: any WorkDisplay = NoDisplay()) {
-        (self.file, self.name, self.choice, self.display) = (file, name, choice, display)
+        self.file = file
+        self.name = name
+        self.choice = choice
+        self.display = display
     }
 
     /// Whether the file is a database, and not, for example, a file of keys.
@@ -114,7 +117,7 @@ package final class OpenedBackup: Sendable {
             let words = choice.moment.map { ["\($0.source)", "--revision", "\($0.revision)"] } ?? [choice.path]
             request.chosen = CommandWords.line(words)
         }
-        if choice?.moment != nil { request.rise = request.rise ?? .automatic }
+        if choice?.moment != nil { request.bump = request.bump ?? .automatic }
         var data = try await working("Restoring") { [request] () async throws(SnapshotError) in
             try await BlockingThread.runCancellable { isCancelled throws(SnapshotError) in
                 let database = try salvages ? EtcdDatabase.salvaged(path: self.file.path, self.progress) : self.open()

@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 package import ClusterReading
 import Digests
 package import EtcdClient
@@ -17,15 +17,19 @@ package struct SnapshotDownload: Sendable {
     package var replaces: Bool
     package var notes: BackupNotes
     package var encoding: BackupEncoding
-    package var places: Places
+    package var stores: BackupStores
     /// Is called when all has arrived; if it throws, the file is not created.
     var confirm: @Sendable () async throws(StepFailure) -> Void = {}
 
     package init(
-        to address: BackupAddress, in places: Places, replaces: Bool, as encoding: BackupEncoding, notes: BackupNotes
+        to address: BackupAddress, in stores: BackupStores, replaces: Bool, as encoding: BackupEncoding,
+        notes: BackupNotes
     ) {
-        (self.address, self.replaces, self.places) = (address, replaces, places)
-        (self.notes, self.encoding) = (notes, encoding)
+        self.address = address
+        self.replaces = replaces
+        self.stores = stores
+        self.notes = notes
+        self.encoding = encoding
     }
 
     /// - Parameters:
@@ -36,7 +40,7 @@ package struct SnapshotDownload: Sendable {
     ) async throws(StepFailure) -> SavedSnapshot {
         for _ in 0..<Self.timesToGiveWay {
             if let saved = try await attempt(cluster, endpoint, source, givesWay: true, progress) { return saved }
-            places.warn(
+            stores.warn(
                 """
                 \(source) stopped responding (as happens during a defragmentation) while its snapshot was waiting to \
                 be written to \(address); the snapshot was cancelled and is being retried
@@ -85,8 +89,8 @@ package struct SnapshotDownload: Sendable {
     package func store<Value>(
         _ fill: (BackupWriter) async throws(StepFailure) -> Value
     ) async throws(StepFailure) -> (value: Value, bytes: Int64) {
-        await BackupSeries(address)?.sweep(places)
-        return try await places.write(address, replacing: replaces, as: encoding, notes: notes, spools: true) {
+        await BackupSeries(address)?.sweep(stores)
+        return try await stores.write(address, replacing: replaces, as: encoding, notes: notes, spools: true) {
             file async throws(StepFailure) in
             let value = try await fill(file)
             try await confirm()

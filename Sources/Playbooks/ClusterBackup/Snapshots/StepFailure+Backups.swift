@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 package import ClusterReading
 package import EtcdSnapshot
 
@@ -6,7 +6,7 @@ extension StepFailure: BackupFailure, BackupJobFailure {
     package init(_ problem: BackupProblem) {
         let kind: Kind =
             switch problem.kind {
-            case .place, .missing, .database(.unreadable), .database(.damaged), .database(.unwritable): .file
+            case .store, .missing, .database(.unreadable), .database(.damaged), .database(.unwritable): .file
             case .unreachable: .unreachable
             case .denied: .denied
             case .configuration: .configuration

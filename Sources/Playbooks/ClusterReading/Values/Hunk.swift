@@ -47,7 +47,8 @@ struct Hunk {
             let isRemoved = !old.isEmpty && best[old.count - 1][new.count] == total
             let isInserted = !isRemoved && best[old.count][new.count - 1] == total
             pairs.append((isInserted ? nil : old.first, isRemoved ? nil : new.first))
-            (old, new) = (old.dropFirst(isInserted ? 0 : 1), new.dropFirst(isRemoved ? 0 : 1))
+            old = old.dropFirst(isInserted ? 0 : 1)
+            new = new.dropFirst(isRemoved ? 0 : 1)
         }
         return pairs
     }

@@ -149,18 +149,18 @@ struct AuthBootstrap: Action, SetsPasswords {
     }
 
     func act(
-        _ seen: AuthSeen, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: AuthSeen, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         for change in AuthDifference(declared: self, seen: seen).changes {
             if change == .enable {
-                try await performer.enableAuth(
+                try await executor.enableAuth(
                     rootPassword: rootPassword, staysInCharge: rootPassword != nil || !override.evenIfLockedOut)
             } else {
-                try await performer.make(change, ownUser: seen.ownUser)
+                try await executor.make(change, ownUser: seen.ownUser)
             }
         }
-        if enable, !seen.isOn { try expectNone(ofOtherKind: try await usersOfOtherKind(seen, performer.reader)) }
-        try await expectLogins(prediction.outputs, seen, performer.reader)
+        if enable, !seen.isOn { try expectNone(ofOtherKind: try await usersOfOtherKind(seen, executor.reader)) }
+        try await expectLogins(prediction.outputs, seen, executor.reader)
         return prediction.outputs
     }
 

@@ -125,7 +125,7 @@ extension Permission {
     }
 }
 
-extension Performer {
+extension ChangeExecutor {
     /// Makes one change of users, roles or authentication. If it sets the password of the run's own user, later calls
     /// log in with the new one.
     func make(_ change: AuthChange, ownUser: String?) async throws(StepFailure) {

@@ -40,9 +40,9 @@ struct AuthDisable: Action {
     }
 
     func act(
-        _ isOn: Bool, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ isOn: Bool, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
-        if isOn { try await performer.make(.disable, ownUser: nil) }
+        if isOn { try await executor.make(.disable, ownUser: nil) }
         return prediction.outputs
     }
 

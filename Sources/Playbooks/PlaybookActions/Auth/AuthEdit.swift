@@ -78,9 +78,9 @@ extension AuthEdit {
     }
 
     func act(
-        _ seen: AuthSeen, _ prediction: Prediction<AuthEditOutputs>, through performer: Performer
+        _ seen: AuthSeen, _ prediction: Prediction<AuthEditOutputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> AuthEditOutputs {
-        for change in try changes(seen) { try await performer.make(change, ownUser: seen.ownUser) }
+        for change in try changes(seen) { try await executor.make(change, ownUser: seen.ownUser) }
         return prediction.outputs
     }
 

@@ -71,13 +71,13 @@ struct AuthEnable: Action, SetsPasswords {
     }
 
     func act(
-        _ seen: AuthSeen, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: AuthSeen, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard !seen.isOn else { return prediction.outputs }
         for change in changes(seen) where change != .enable {
-            try await performer.make(change, ownUser: seen.ownUser)
+            try await executor.make(change, ownUser: seen.ownUser)
         }
-        try await performer.enableAuth(rootPassword: rootPassword, staysInCharge: rootPassword != nil)
+        try await executor.enableAuth(rootPassword: rootPassword, staysInCharge: rootPassword != nil)
         return prediction.outputs
     }
 

@@ -42,7 +42,8 @@ struct AuthList: Action {
         outputs.enabled = seen.isOn
         outputs.users = seen.users.sorted { $0.key < $1.key }.map { name, roles in
             var user = UserSummary()
-            (user.name, user.roles) = (name, roles)
+            user.name = name
+            user.roles = roles
             return user
         }
         outputs.roles = seen.roles.sorted { $0.key < $1.key }.map { name, permissions in

@@ -112,10 +112,10 @@ struct RotatePassword: Action, SetsPasswords {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard prediction.outputs.changed == true, let user = prediction.outputs.user else { return prediction.outputs }
-        try await performer.make(change(of: user), ownUser: seen.ownUser)
+        try await executor.make(change(of: user), ownUser: seen.ownUser)
         return prediction.outputs
     }
 

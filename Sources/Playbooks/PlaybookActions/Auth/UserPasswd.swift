@@ -47,14 +47,14 @@ struct UserPasswd: AuthEdit, SetsPasswords {
     }
 
     func act(
-        _ seen: AuthSeen, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: AuthSeen, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         for change in try changes(seen) {
-            try await performer.make(change, ownUser: seen.ownUser)
-            let now = try await observe(performer.reader)
+            try await executor.make(change, ownUser: seen.ownUser)
+            let now = try await observe(executor.reader)
             guard !now.isOn || now.accepted.contains(user) else { throw .cannotLogIn(user) }
         }
-        performer.skipReadingBack()
+        executor.skipReadingBack()
         return prediction.outputs
     }
 

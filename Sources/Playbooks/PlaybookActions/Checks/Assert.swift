@@ -4,7 +4,7 @@ import PlaybookLanguage
 import PlaybookRecord
 
 /// `assert`: fails unless conditions hold.
-struct Assert: Action, AcceptsStandIns {
+struct Assert: Action, AcceptsPlaceholders {
     static let name = "assert"
     static let presentation = ActionPresentation(traits: [.check])
     static let summary = "Fail unless all conditions are true."
@@ -25,7 +25,7 @@ struct Assert: Action, AcceptsStandIns {
     ]
     static let changesCluster = false
     static let traits: Set<ActionTrait> = [.check]
-    static let standIns = Pause.standIns
+    static let placeholders = Pause.placeholders
 
     @Argument("The conditions that must be true.") var that: [BareExpression]
     @Argument("The message if one of them is false.") var message: String?

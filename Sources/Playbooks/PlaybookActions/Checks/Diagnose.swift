@@ -48,30 +48,31 @@ struct Diagnose: Action {
     func predict(_ seen: Void) throws(StepFailure) -> Prediction<Outputs> { Prediction() }
 
     func act(
-        _ seen: Void, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Void, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
-        performer.reader.wait(for: "the end of the observation")
+        executor.reader.wait(for: "the end of the observation")
         let record = try await StepFailure.observing { () async throws(ObservationFailure) in
             try await LiveDiagnosis.run(
-                performer.reader.probe(metrics: metrics.compactMap { try? EtcdEndpoint($0) }), for: self.for.duration)
+                executor.reader.probe(metrics: metrics.compactMap { try? EtcdEndpoint($0) }), for: self.for.duration)
         }
         guard !Task.isCancelled else { throw StepFailure(.cancelled, "the observation was stopped") }
         for finding in record.findings {
             let words =
                 ["\(finding.cause.rawValue): \(finding.problem).", finding.figures]
                 + finding.symptoms.map { "Symptom: \($0)." }
-            performer.note((words + ["Now: \(finding.now). Later: \(finding.later)."]).joined(separator: " "))
+            executor.note((words + ["Now: \(finding.now). Later: \(finding.later)."]).joined(separator: " "))
         }
-        for gap in record.unchecked { performer.note("not checked: \(gap)") }
+        for gap in record.unchecked { executor.note("not checked: \(gap)") }
         // Lost writes must not stop a backup or a repair.
-        let problems = record.problems.filter { $0.cause != .diverged || performer.reader.onlyChecks }
+        let problems = record.problems.filter { $0.cause != .diverged || executor.reader.onlyChecks }
         if let first = problems.first {
             throw StepFailure(
                 .failed, problems.map { "\($0.cause.rawValue): \($0.problem)" }.joined(separator: "; "),
                 help: first.now)
         }
         var outputs = Outputs()
-        (outputs.notes, outputs.excluded) = (record.findings.map(\.cause.rawValue), record.excluded.map(\.rawValue))
+        outputs.notes = record.findings.map(\.cause.rawValue)
+        outputs.excluded = record.excluded.map(\.rawValue)
         return outputs
     }
 }

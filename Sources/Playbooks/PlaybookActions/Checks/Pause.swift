@@ -3,7 +3,7 @@ import PlaybookEngine
 import PlaybookLanguage
 
 /// `pause`: waits for an operator.
-struct Pause: Action, AcceptsStandIns {
+struct Pause: Action, AcceptsPlaceholders {
     static let name = "pause"
     static let summary = "Ask the operator to do something, and wait until it is done."
     static let discussion = """
@@ -31,7 +31,7 @@ struct Pause: Action, AcceptsStandIns {
     ]
     static let traits: Set<ActionTrait> = [.waitsForOthers]
     static let changesCluster = false
-    static let standIns = ["message": "a message \(StandIn.words)"]
+    static let placeholders = ["message": "a message \(Placeholder.words)"]
 
     @Argument("What the operator should do. Put a command on a line of its own, so that it can be pasted.")
     var message: String
@@ -53,13 +53,13 @@ struct Pause: Action, AcceptsStandIns {
     func predict(_ seen: String?) throws(StepFailure) -> Prediction<Outputs> { Prediction(waitingFor: seen) }
 
     func act(
-        _ seen: String?, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: String?, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         let start = ContinuousClock.now
         if let until {
-            try await performer.instruct(message, until: until, interval: interval.duration)
+            try await executor.instruct(message, until: until, interval: interval.duration)
         } else {
-            try await performer.ask(message)
+            try await executor.ask(message)
         }
         var outputs = Outputs()
         outputs.waited = PlaybookDuration(start.duration(to: .now))

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import ClusterReading
@@ -50,22 +50,22 @@ struct RecordState: Action {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) {
-        let places = Places(environment: [:])
+        let stores = BackupStores(environment: [:])
         try await StepFailure.wrapping { () async throws(BackupProblem) in
             let address = BackupAddress.file(to)
-            try await places.check(address, replacing: true)
-            guard try await places.facts(of: address) != nil else { return }
-            let start = try await places.of(address).start(of: to, count: 4096)
+            try await stores.check(address, replacing: true)
+            guard try await stores.facts(of: address) != nil else { return }
+            let start = try await stores.of(address).start(of: to, count: 4096)
             guard RecordedState.isOne(start) else {
                 throw BackupProblem(
-                    .place, "\(to) exists and is not a recorded state",
+                    .store, "\(to) exists and is not a recorded state",
                     advice: "choose another file name, or remove the existing file")
             }
             guard let own = cluster.contextName, let other = RecordedState.context(in: start), other != own else {
                 return
             }
             throw BackupProblem(
-                .place, "\(to) already contains the recorded state of the context \(other)",
+                .store, "\(to) already contains the recorded state of the context \(other)",
                 advice: "include ${{ run.context }} in the file name, or remove the file")
         }
     }
@@ -77,17 +77,18 @@ struct RecordState: Action {
             effects: [Effect("record", .file(path: to, source: nil), after: "the state")], outputs: outputs)
     }
 
-    func act(_ seen: Void, _ prediction: Prediction<Outputs>, through performer: Performer) async throws(StepFailure)
+    func act(_ seen: Void, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor)
+        async throws(StepFailure)
         -> Outputs
     {
-        let state = try await read(performer.reader)
+        let state = try await read(executor.reader)
         let bytes = Array(state.text.utf8)
         guard bytes.count <= RecordedState.largestFile else {
             throw .tooMany("\(RecordedState.largestFile >> 20) MiB of keys")
         }
         for effect in prediction.effects {
-            try await performer.perform(effect) { _ in
-                _ = try await Places(environment: [:]).write(.file(to), replacing: true) {
+            try await executor.perform(effect) { _ in
+                _ = try await BackupStores(environment: [:]).write(.file(to), replacing: true) {
                     file async throws(StepFailure) in
                     try await StepFailure.wrapping { () async throws(BackupProblem) in try await file.write(bytes) }
                 }
@@ -108,7 +109,8 @@ struct RecordState: Action {
             view.members[index].certificateExpires = detailed.member(view.members[index].id)?.certificateExpires
         }
         var state = RecordedState(recorded: .now(), revision: view.members.compactMap(\.status?.revision).max() ?? 0)
-        (view.revision, state.context) = (state.revision, cluster.contextName)
+        view.revision = state.revision
+        state.context = cluster.contextName
         state.view = view
         guard view.hasQuorum else {
             throw StepFailure(

@@ -1,4 +1,4 @@
-package import BackupPlaces
+package import BackupStorage
 package import ClusterBackup
 import EtcdClient
 import EtcdSnapshot
@@ -11,10 +11,10 @@ extension RecordedState {
         self = try await backup.read { database throws(SnapshotError) in
             let summary = try database.summarize()
             var state = RecordedState(recorded: taken, revision: summary.revision)
-            (state.oldestRevision, state.servesKubernetes) = (
-                max(summary.compactRevision, 1), summary.hasKubernetesKeys
-            )
-            (state.leases, state.prefixes) = (Set(try database.leases().map(\.id)), [[]])
+            state.oldestRevision = max(summary.compactRevision, 1)
+            state.servesKubernetes = summary.hasKubernetesKeys
+            state.leases = Set(try database.leases().map(\.id))
+            state.prefixes = [[]]
             var access = AccessRules(isOn: summary.isAuthEnabled)
             for user in try database.users() { access.users[user.name] = user.roles }
             for role in try database.roles() {

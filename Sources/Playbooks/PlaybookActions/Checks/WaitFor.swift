@@ -42,10 +42,10 @@ struct WaitFor: Action {
     func predict(_ seen: String?) throws(StepFailure) -> Prediction<Outputs> { Prediction(waitingFor: seen) }
 
     func act(
-        _ seen: String?, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: String?, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         var outputs = Outputs()
-        outputs.waited = try await performer.reader.wait(until: until, interval: interval.duration)
+        outputs.waited = try await executor.reader.wait(until: until, interval: interval.duration)
         return outputs
     }
 }

@@ -29,7 +29,9 @@ struct Comeback {
     ///   - stayUp: how long the new process must serve; nil for the usual times.
     ///   - limit: the time limit of the restart, which these do not exceed.
     init(stayUp: Duration?, limit: Duration, at now: ContinuousClock.Instant) {
-        (self.stayUp, self.limit, lastServed) = (stayUp, limit, now)
+        self.stayUp = stayUp
+        self.limit = limit
+        lastServed = now
     }
 
     mutating func see(_ sighting: Sighting, at now: ContinuousClock.Instant) {
@@ -37,12 +39,16 @@ struct Comeback {
         case .old:
             if !hasLeft { lastServed = now }
             since = nil
-        case .away: (hasLeft, since) = (true, nil)
+        case .away:
+            hasLeft = true
+            since = nil
         case .new(let started):
             if process == nil || RestartProof.differ(process?.started, started) {
-                (process, since) = ((started, now), nil)
+                process = (started, now)
+                since = nil
             }
-            (hasLeft, since) = (true, since ?? now)
+            hasLeft = true
+            since = since ?? now
         }
     }
 

@@ -130,24 +130,25 @@ struct MemberAdd: Action {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
         var id =
             if let same = existing(in: seen.view) { same.id } else {
-                try await performer.changeMembers(effect) { client in
+                try await executor.changeMembers(effect) { client in
                     try await client.memberAdd(peerURLs: peerUrls, isLearner: learner).member.id
                 }
             }
-        var view = try await performer.reader.view()
+        var view = try await executor.reader.view()
         if let start = seen.start {
             let variables = Dictionary(variables(id, view)) { first, _ in first }
             let joined = try await MemberStart(peerURLs: peerUrls, limit: memberTimeout.duration).make(
-                start, variables, performer)
+                start, variables, executor)
             if joined != id {
-                performer.note("the new member has added itself again, under the ID \(MemberID.format(joined))")
-                performer.skipReadingBack()
-                (id, view) = (joined, try await performer.reader.view())
+                executor.note("the new member has added itself again, under the ID \(MemberID.format(joined))")
+                executor.skipReadingBack()
+                id = joined
+                view = try await executor.reader.view()
             }
         }
         var outputs = outputs(id, view)

@@ -85,27 +85,27 @@ struct MemberPromote: Action {
     }
 
     func act(
-        _ seen: ClusterView, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: ClusterView, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
         let target = try target(in: seen)
         var isWaiting = false
         while true {
             do throws(StepFailure) {
-                if isWaiting { try await performer.reader.sleep(.milliseconds(500)) }
-                let view = try await Self.view(with: target, performer.reader)
+                if isWaiting { try await executor.reader.sleep(.milliseconds(500)) }
+                let view = try await Self.view(with: target, executor.reader)
                 if let started = view.member(target.id), started.isStarted, !target.isStarted {
                     guard case .one(started) = view.find(member) else { throw .otherName(started, member) }
                 }
                 if let late = Self.lateness(of: target, in: view) { throw .late(late) }
                 if let leader = view.leader, leader.endpoint == nil,
-                    !ServerVersion.forwardsPromotions(view.version ?? ""), try await performer.reader.authIsOn()
+                    !ServerVersion.forwardsPromotions(view.version ?? ""), try await executor.reader.authIsOn()
                 {
                     throw .leaderNotReached(
                         leader, "this version of etcd does not forward a promotion while authentication is on")
                 }
                 let leader = CallOptions(endpoint: view.leader?.endpoint)
-                _ = try await performer.perform(effect) { client in
+                _ = try await executor.perform(effect) { client in
                     try await client.memberPromote(target.id, options: leader)
                 }
                 var outputs = prediction.outputs
@@ -114,7 +114,7 @@ struct MemberPromote: Action {
             } catch {
                 if isWaiting, error.kind == .cancelled { throw .notYet(target) }
                 guard wait, error.code == .learnerNotReady || error.isUnhealthyCluster else { throw error }
-                performer.reader.wait(for: "\(target.reference) to catch up with the leader")
+                executor.reader.wait(for: "\(target.reference) to catch up with the leader")
                 isWaiting = true
             }
         }

@@ -136,24 +136,25 @@ struct MemberRemove: Action {
     }
 
     func act(
-        _ seen: ClusterView, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: ClusterView, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         if let effect = prediction.effects.first, case .memberRemove = effect.change {
             let target = try seen.require(member)
-            _ = try await performer.changeMembers(effect) { client in try await client.memberRemove(target.id) }
+            _ = try await executor.changeMembers(effect) { client in try await client.memberRemove(target.id) }
             var after = seen
             after.members.removeAll { $0.id == target.id }
             let others = after.members.filter(\.isDivergent)
-            if target.isDivergent, !others.isEmpty { performer.advise(.replace(others, in: after)) }
+            if target.isDivergent, !others.isEmpty { executor.advise(.replace(others, in: after)) }
         }
-        try await disarm(outlivedAlarms(in: seen), performer)
+        try await disarm(outlivedAlarms(in: seen), executor)
         return prediction.outputs
     }
 
-    private func disarm(_ alarms: [(member: UInt64, effect: Effect)], _ performer: Performer) async throws(StepFailure)
+    private func disarm(_ alarms: [(member: UInt64, effect: Effect)], _ executor: ChangeExecutor)
+        async throws(StepFailure)
     {
         guard !alarms.isEmpty else { return }
-        let cluster = performer.reader
+        let cluster = executor.reader
         var view = try await cluster.view()
         // The corrupt member may have been the leader.
         let end = ContinuousClock.now + .seconds(30)
@@ -162,11 +163,11 @@ struct MemberRemove: Action {
             view = try await cluster.view()
         }
         if let doubt = await AlarmDisarm.difference(among: view, cluster) {
-            performer.advise(FailureRecord(doubt).remedy)
+            executor.advise(FailureRecord(doubt).remedy)
             return cluster.warn("the alarm is not disarmed: \(doubt.message)")
         }
         for alarm in alarms {
-            _ = try await performer.perform(alarm.effect) { client in
+            _ = try await executor.perform(alarm.effect) { client in
                 try await client.disarm(.corrupt, member: alarm.member)
             }
         }

@@ -13,19 +13,20 @@ struct MemberStart: Sendable {
     let limit: Duration
 
     /// Returns the ID under which it has joined.
-    func make(_ effect: Effect, _ variables: [String: String], _ performer: Performer) async throws(StepFailure)
+    func make(_ effect: Effect, _ variables: [String: String], _ executor: ChangeExecutor) async throws(StepFailure)
         -> UInt64
     {
         guard case .memberStart(let name, let words) = effect.change else {
             throw StepFailure(.failed, "the step has no command to start a member")
         }
-        return try await performer.perform(effect) { _ in
-            let command = try await performer.start(words, for: name, variables: variables)
-            return try await wait(for: name, command, performer)
+        return try await executor.perform(effect) { _ in
+            let command = try await executor.start(words, for: name, variables: variables)
+            return try await wait(for: name, command, executor)
         }
     }
 
-    private func wait(for name: String, _ command: any StartedCommand, _ performer: Performer) async throws(StepFailure)
+    private func wait(for name: String, _ command: any StartedCommand, _ executor: ChangeExecutor)
+        async throws(StepFailure)
         -> UInt64
     {
         let end = ContinuousClock.now + limit
@@ -33,15 +34,15 @@ struct MemberStart: Sendable {
         while true {
             if command.hasFailed, failed == nil {
                 failed = .now
-                performer.remark("\(name): \(await command.words())")
+                executor.remark("\(name): \(await command.words())")
             }
             // The member list shows its name once it has joined, also if this host cannot reach it.
-            let members = try? await performer.reader.members()
+            let members = try? await executor.reader.members()
             if let joined = members?.first(where: { $0.isStarted && $0.peerURLs.contains(where: peerURLs.contains) }) {
-                if command.hasFailed { performer.note("\(name) has started, although \(await command.words())") }
+                if command.hasFailed { executor.note("\(name) has started, although \(await command.words())") }
                 return joined.id
             }
-            let help = (performer.reader.pods == nil ? "on its host, " : "") + "find out why"
+            let help = (executor.reader.pods == nil ? "on its host, " : "") + "find out why"
             if let failed, members != nil, min(failed + graceOfFailedCommand, end) <= .now {
                 throw StepFailure(.failed, "\(name) has not started: \(await command.words())", help: help).then(
                     "diagnose")
@@ -52,8 +53,8 @@ struct MemberStart: Sendable {
                     help: help + ". To run the command again, resume with --assume undone", next: .assume
                 ).then("diagnose")
             }
-            performer.reader.wait(for: "\(name) to start")
-            try? await performer.reader.sleep(.milliseconds(250))
+            executor.reader.wait(for: "\(name) to start")
+            try? await executor.reader.sleep(.milliseconds(250))
         }
     }
 }

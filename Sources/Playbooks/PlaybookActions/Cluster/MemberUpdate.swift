@@ -83,11 +83,11 @@ struct MemberUpdate: Action {
     }
 
     func act(
-        _ seen: ClusterView, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: ClusterView, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
         let target = try seen.require(member)
-        _ = try await performer.perform(effect) { client in
+        _ = try await executor.perform(effect) { client in
             try await client.memberUpdate(target.id, peerURLs: peerUrls)
         }
         return prediction.outputs

@@ -118,7 +118,7 @@ extension ClusterView {
     }
 }
 
-extension Performer {
+extension ChangeExecutor {
     /// Changes the membership.
     ///
     /// The server refuses this until every voter has been connected for five seconds. A refusal changes nothing, so the

@@ -113,12 +113,12 @@ struct MoveLeader: Action, HasMomentaryOutputs {
     }
 
     func act(
-        _ seen: ClusterView, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: ClusterView, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first, case .leader(let target) = effect.change else {
             return prediction.outputs
         }
-        try await Self.move(to: target, effect, from: seen, performer)
+        try await Self.move(to: target, effect, from: seen, executor)
         return prediction.outputs
     }
 
@@ -147,9 +147,9 @@ struct MoveLeader: Action, HasMomentaryOutputs {
     ///
     /// - Parameter before: the cluster before the transfer.
     static func move(
-        to target: MemberReference, _ effect: Effect, from before: ClusterView, _ performer: Performer
+        to target: MemberReference, _ effect: Effect, from before: ClusterView, _ executor: ChangeExecutor
     ) async throws(StepFailure) {
-        var view = try await transfer(to: target, effect, performer)
+        var view = try await transfer(to: target, effect, executor)
         guard !effect.overrides.contains(.worseLeader), let old = before.leader?.reference else { return }
         // A member that does not respond has another problem than its leader.
         func leftOut() -> [MemberView] {
@@ -159,16 +159,16 @@ struct MoveLeader: Action, HasMomentaryOutputs {
         let end = ContinuousClock.now + .seconds(5)
         while !leftOut().isEmpty {
             let isLast = ContinuousClock.now >= end
-            performer.reader.wait(for: "every member to follow \(target)")
-            try await performer.reader.sleep(.milliseconds(200))
-            view = try await performer.reader.view()
+            executor.reader.wait(for: "every member to follow \(target)")
+            try await executor.reader.sleep(.milliseconds(200))
+            view = try await executor.reader.view()
             if isLast { break }
         }
         let names = leftOut().map { "\($0.reference)" }.joined(separator: ", ")
         guard !names.isEmpty else { return }
         let back = Effect(
             movingBack, .leader(to: old), before: "\(target)", after: "\(old)", overrides: [.worseLeader])
-        _ = try await transfer(to: old, back, performer)
+        _ = try await transfer(to: old, back, executor)
         throw StepFailure(
             .failed, "\(names) did not serve while \(target) was the leader, so leadership went back to \(old)",
             help: "check the network between the peer URLs of these members, and check the members"
@@ -181,19 +181,19 @@ struct MoveLeader: Action, HasMomentaryOutputs {
     ///
     /// - Returns: the cluster then.
     private static func transfer(
-        to target: MemberReference, _ effect: Effect, _ performer: Performer
+        to target: MemberReference, _ effect: Effect, _ executor: ChangeExecutor
     ) async throws(StepFailure) -> ClusterView {
         guard let id = MemberID.parse(target.id) else { throw StepFailure(.failed, "\(target.id) is not a member ID") }
-        try await performer.perform(effect) { client in try await handOver(to: id, client, performer.reader) }
+        try await executor.perform(effect) { client in try await handOver(to: id, client, executor.reader) }
         let end = ContinuousClock.now + .seconds(10)
         while true {
-            let view = try await performer.reader.view()
+            let view = try await executor.reader.view()
             if view.leader?.id == id { return view }
             guard ContinuousClock.now < end else {
                 throw StepFailure(.failed, "leadership did not move to \(target) within 10s")
             }
-            performer.reader.wait(for: "\(target) to lead")
-            try await performer.reader.sleep(.milliseconds(100))
+            executor.reader.wait(for: "\(target) to lead")
+            try await executor.reader.sleep(.milliseconds(100))
         }
     }
 

@@ -53,14 +53,14 @@ extension Restart {
         }
     }
 
-    func awaitReadiness(of members: [MemberView], _ performer: Performer) async throws(StepFailure) {
-        try await performer.awaitReadiness(
-            of: members.compactMap { try? performer.reader.pods?.pod(of: $0) }, within: memberTimeout,
+    func awaitReadiness(of members: [MemberView], _ executor: ChangeExecutor) async throws(StepFailure) {
+        try await executor.awaitReadiness(
+            of: members.compactMap { try? executor.reader.pods?.pod(of: $0) }, within: memberTimeout,
             help: "find the cause with kubectl describe pod, then resume")
     }
 }
 
-extension Performer {
+extension ChangeExecutor {
     /// Some readiness probes fail for as long as NOSPACE is raised, which a restart does not change.
     func podsCanBeReady(_ view: ClusterView) async -> Bool {
         guard view.hasAlarm(.noSpace), let states = try? await reader.pods?.states(),

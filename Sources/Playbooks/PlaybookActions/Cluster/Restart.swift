@@ -114,7 +114,7 @@ struct Restart: Action {
         for member in try view.members(members) {
             if made.contains(Self.effectID(of: member)) || rejoined.contains(member.name) {
                 seen.finished.append(member)
-            } else if let reason = try reasonToLeave(member, view, cluster) {
+            } else if let reason = try skipReason(member, view, cluster) {
                 seen.notes.append("skipped: \(member.reference): \(reason)")
             } else {
                 seen.targets.append(member)
@@ -158,18 +158,18 @@ struct Restart: Action {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
-        let cluster = performer.reader
+        let cluster = executor.reader
         var (view, rest, names) = (seen.view, seen.targets, [String]())
         var leadership = LeaderStability()
-        let awaitsPods = await performer.podsCanBeReady(view)
+        let awaitsPods = await executor.podsCanBeReady(view)
         nonisolated(nonsending) func passGate(after member: MemberView) async throws(StepFailure) {
-            let member = try await watch(member, view, performer).current()
+            let member = try await watch(member, view, executor).current()
             let back = ContinuousClock.now
-            if awaitsPods { try await awaitReadiness(of: [member], performer) }
+            if awaitsPods { try await awaitReadiness(of: [member], executor) }
             if view.members.count == 1, case let delay = back.duration(to: .now) / .seconds(1), delay > 2 {
-                performer.note(
+                executor.note(
                     "the Service had no ready pod for another \(HumanValue.duration(delay)) after etcd was back")
             }
             // Without the leader's status, only the guards can tell.
@@ -178,7 +178,7 @@ struct Restart: Action {
             cluster.beginRest()
         }
         for member in seen.finished {
-            let watch = watch(member, view, performer)
+            let watch = watch(member, view, executor)
             if !cluster.wasMade(Self.effectID(of: member)) { try await watch.awaitStay() }
             if cluster.earlierCalls.contains(where: { $0.intent.quorum?.voters ?? 1 > 1 }) {
                 try await watch.expectCompany()
@@ -187,7 +187,7 @@ struct Restart: Action {
             try await watch.awaitCondition()
             try await passGate(after: member)
         }
-        if seen.finished.isEmpty, seen.targets.allSatisfy(\.isWorking) { try await performer.repeatChecks() }
+        if seen.finished.isEmpty, seen.targets.allSatisfy(\.isWorking) { try await executor.repeatChecks() }
         while let next = Self.inOrder(rest, view).first {
             // The leader may have changed in the meantime. A member that is down has no reason to wait.
             if next.isWorking, try await cluster.rest(for: self.rest) {
@@ -196,11 +196,11 @@ struct Restart: Action {
             }
             rest.removeAll { $0.id == next.id }
             let (done, total) = (Int64(names.count), Int64(names.count + rest.count + 1))
-            performer.progress(.init(what: "member", done: done, total: total, isBytes: false))
+            executor.progress(.init(what: "member", done: done, total: total, isBytes: false))
             if next.isWorking, awaitsPods {
-                try await awaitReadiness(of: view.voters.filter { $0.isHealthy && $0.id != next.id }, performer)
+                try await awaitReadiness(of: view.voters.filter { $0.isHealthy && $0.id != next.id }, executor)
             }
-            if next.id == view.leader?.id { try await handOver(from: next, seen, waiting: rest, performer) }
+            if next.id == view.leader?.id { try await handOver(from: next, seen, waiting: rest, executor) }
             view = try await cluster.view(quotas: true)
             guard let member = view.member(next.id) else {
                 throw StepFailure(
@@ -208,7 +208,7 @@ struct Restart: Action {
             }
             try expectProof(for: member, view, cluster)
             _ = try await expectDataToSurvive(member, view, cluster)
-            try await watch(member, view, performer).restart(effect(on: member, seen))
+            try await watch(member, view, executor).restart(effect(on: member, seen))
             try await passGate(after: member)
         }
         var outputs = Outputs()
@@ -218,7 +218,7 @@ struct Restart: Action {
 
     // MARK: Choosing
 
-    private func reasonToLeave(
+    private func skipReason(
         _ member: MemberView, _ view: ClusterView, _ cluster: ClusterReader
     ) throws(StepFailure) -> String? {
         guard member.isStarted else { return "it has never been started" }
@@ -319,7 +319,8 @@ struct Restart: Action {
                         """,
                     restsOn: [.members])
             }
-            (taken[words], commands[member.id]) = (member.reference, words)
+            taken[words] = member.reference
+            commands[member.id] = words
         }
         return commands
     }
@@ -347,13 +348,13 @@ struct Restart: Action {
     }
 
     private func handOver(
-        from leader: MemberView, _ seen: Observation, waiting: [MemberView], _ performer: Performer
+        from leader: MemberView, _ seen: Observation, waiting: [MemberView], _ executor: ChangeExecutor
     ) async throws(StepFailure) {
-        let view = try await performer.reader.viewOfVoters()
+        let view = try await executor.reader.viewOfVoters()
         guard view.leader?.id == leader.id, let effect = handover(from: leader, view, seen, waiting: waiting),
             case .leader(let target) = effect.change
         else { return }
-        try await MoveLeader.move(to: target, effect, from: view, performer)
+        try await MoveLeader.move(to: target, effect, from: view, executor)
     }
 
     private var gate: ReadinessCheck {
@@ -362,7 +363,7 @@ struct Restart: Action {
         return gate
     }
 
-    private func watch(_ member: MemberView, _ view: ClusterView, _ performer: Performer) -> RestartWatch {
+    private func watch(_ member: MemberView, _ view: ClusterView, _ executor: ChangeExecutor) -> RestartWatch {
         let values = [
             "name": member.name, "host": member.peerURLs.first.map(MemberCommand.host) ?? "", "id": member.hexID,
         ]
@@ -370,10 +371,10 @@ struct Restart: Action {
             values[String($0.1)] ?? ""
         }
         return RestartWatch(
-            member: member, before: view, message: text, until: performer.reader.isRehearsal ? nil : until,
+            member: member, before: view, message: text, until: executor.reader.isRehearsal ? nil : until,
             limit: memberTimeout.duration, conditionLimit: min(gate.timeout, memberTimeout.duration),
             stayUp: stayUp?.duration, isBuiltIn: command.isEmpty,
-            performer: performer)
+            executor: executor)
     }
 }
 

@@ -12,7 +12,10 @@ struct RestartProof {
     private let since: Timestamp?
     private let until: MemberExpression?
 
-    init(_ since: Timestamp?, _ until: MemberExpression?) { (self.since, self.until) = (since, until) }
+    init(_ since: Timestamp?, _ until: MemberExpression?) {
+        self.since = since
+        self.until = until
+    }
 
     /// Start times are derived from the boot time of the host, which moves a little if its clock is set.
     static let leastDifference = Duration.seconds(2)
@@ -51,9 +54,9 @@ struct RestartWatch: Sendable {
     let stayUp: Duration?
     /// Whether a command is not from the playbook, and so needs no permission.
     let isBuiltIn: Bool
-    let performer: Performer
+    let executor: ChangeExecutor
 
-    private var cluster: ClusterReader { performer.reader }
+    private var cluster: ClusterReader { executor.reader }
 
     /// What a command has done.
     private struct Result: Sendable {
@@ -68,11 +71,11 @@ struct RestartWatch: Sendable {
     func restart(_ effect: Effect) async throws(StepFailure) {
         guard case .restart(_, let words, _) = effect.change else { return }
         try await letAge()
-        let result = try await performer.perform([effect], seen: before.newestRevision, made: { made($0, effect) }) {
+        let result = try await executor.perform([effect], seen: before.newestRevision, made: { made($0, effect) }) {
             _ in
             guard !words.isEmpty || cluster.isRehearsal else { return try await instruct(effect) }
             // A run that is told to stop keeps its lock until the member is back.
-            return try await performer.finishing { try await run(words, effect) }
+            return try await executor.finishing { try await run(words, effect) }
         }
         if result.isDone {
             try await expectSameVoters()
@@ -92,7 +95,7 @@ struct RestartWatch: Sendable {
     func current() async throws(StepFailure) -> MemberView {
         guard let now = try await cluster.viewIfReachable(peers: false)?.successor(of: member), now.id != member.id
         else { return member }
-        performer.note("\(member.name) was removed during its restart, and has rejoined under the new ID \(now.hexID)")
+        executor.note("\(member.name) was removed during its restart, and has rejoined under the new ID \(now.hexID)")
         return now
     }
 
@@ -173,13 +176,13 @@ struct RestartWatch: Sendable {
         let (start, length) = comeback.absence(at: .now)
         let age = Int64(start.duration(to: .now) / .milliseconds(1))
         let from = Timestamp(milliseconds: Timestamp.now().milliseconds - age)
-        performer.noteAbsence(effect, from: from, seconds: length / .seconds(1))
+        executor.noteAbsence(effect, from: from, seconds: length / .seconds(1))
     }
 
     private func run(_ words: [String], _ effect: Effect) async throws(StepFailure) -> Result {
         var comeback = Comeback(stayUp: cluster.isRehearsal ? .zero : stayUp, limit: limit, at: .now)
         defer { note(comeback, effect) }
-        let command = try await performer.start(words, for: member.name, isBuiltIn: isBuiltIn)
+        let command = try await executor.start(words, for: member.name, isBuiltIn: isBuiltIn)
         var end = ContinuousClock.now + limit
         var failed: ContinuousClock.Instant?
         var (isEnded, mayShutDown) = (false, false)
@@ -192,7 +195,7 @@ struct RestartWatch: Sendable {
                     comeback.loseConnection(at: .now)
                     mayShutDown = await !command.neverConnected()
                 }
-                performer.remark("\(member.name): \(await command.words())")
+                executor.remark("\(member.name): \(await command.words())")
             }
             // The command cannot be taken back, so a failure to look does not end the wait.
             var (view, trouble) = (ClusterView?.none, String?.none)
@@ -204,7 +207,7 @@ struct RestartWatch: Sendable {
             let isBack = comeback.isBack(at: .now)
             if hasEnded, isBack || other != nil && isOld {
                 let words = await command.words()
-                if command.hasFailed, other == nil { performer.note("\(member.reference) is back, although \(words)") }
+                if command.hasFailed, other == nil { executor.note("\(member.reference) is back, although \(words)") }
                 return Result(isDone: isBack, other: other, command: words)
             }
             // Other services of a host can take minutes to stop before etcd does.
@@ -215,7 +218,8 @@ struct RestartWatch: Sendable {
                 // ssh can hang after a reboot. The member must outlive its end.
                 await command.stop()
                 comeback.endCommand()
-                (isEnded, end) = (true, .now + .seconds(5))
+                isEnded = true
+                end = .now + .seconds(5)
             } else if ContinuousClock.now >= end && !(hasEnded && comeback.mayStay(beyond: end)) || Task.isCancelled {
                 throw await gaveUp(isOld: isOld, view, trouble, command)
             }
@@ -303,8 +307,8 @@ struct RestartWatch: Sendable {
         return "\(member.reference) has restarted, but \(until.condition.source) is false\(found.joined())"
     }
 
-    private var newInstruction: Performer.Instruction {
-        Performer.Instruction(message, performer, excusing: Set(before.voters.filter { !$0.isWorking }.map(\.id)))
+    private var newInstruction: ChangeExecutor.Instruction {
+        ChangeExecutor.Instruction(message, executor, excusing: Set(before.voters.filter { !$0.isWorking }.map(\.id)))
     }
 
     private func restartedOther(in view: ClusterView) -> MemberView? {

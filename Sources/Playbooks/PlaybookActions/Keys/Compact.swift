@@ -6,7 +6,7 @@ import PlaybookLanguage
 import PlaybookRecord
 
 /// `compact`: discards old revisions.
-struct Compact: Action, AcceptsStandIns {
+struct Compact: Action, AcceptsPlaceholders {
     static let name = "compact"
     static let presentation = ActionPresentation(traits: [.discardsHistory], verboseOutputs: ["revision"])
     static let needs = ClusterNeed.quorum
@@ -55,7 +55,7 @@ struct Compact: Action, AcceptsStandIns {
         false
 
     static let traits: Set<ActionTrait> = [.maintains, .canDestroy]
-    static let standIns = ["revision": "\(StandIn.revision)"]
+    static let placeholders = ["revision": "\(Placeholder.revision)"]
     static let constraints: [FieldConstraint] = [
         .exactlyOne(["revision", "keep-revisions"]), .excludes("below", ["revision"]),
     ]
@@ -92,7 +92,7 @@ struct Compact: Action, AcceptsStandIns {
     }
 
     var reads: [Subject] { [.revision, .compaction] }
-    private var hasStandIn: Bool { revision == StandIn.revision }
+    private var hasPlaceholder: Bool { revision == Placeholder.revision }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         do throws(StepFailure) { return try await look(cluster) } catch {
@@ -103,7 +103,7 @@ struct Compact: Action, AcceptsStandIns {
     private func look(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
         let newest = try await cluster.newestRevision() &+ cluster.lockRevisions
         let target =
-            revision.map { hasStandIn && cluster.isPlanning ? newest : $0 }
+            revision.map { hasPlaceholder && cluster.isPlanning ? newest : $0 }
             ?? keepRevisions.flatMap { Self.oldest(keeping: $0, of: newest) }
         var seen = Observation(newest: newest, target: target)
         seen.followsWrites = cluster.followsChange(of: [.revision])
@@ -152,8 +152,9 @@ struct Compact: Action, AcceptsStandIns {
                 """)
         }
         var effect = Self.effect("compact", target, seen.newest)
-        if hasStandIn {
-            (effect.after, outputs.revision) = ("history starts at a revision \(StandIn.words)", nil)
+        if hasPlaceholder {
+            effect.after = "history starts at a revision \(Placeholder.words)"
+            outputs.revision = nil
         } else if seen.followsWrites, let keepRevisions {
             effect.after = "the last \(keepRevisions) revisions remain"
         }
@@ -171,30 +172,30 @@ struct Compact: Action, AcceptsStandIns {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first, var target = prediction.outputs.revision else {
             return prediction.outputs
         }
         var outputs = prediction.outputs
-        try await compact(to: target, effect, performer)
+        try await compact(to: target, effect, executor)
         for next in seen.further where next > target {
-            guard let below, try await performer.reader.view(quotas: true).excessLimit(below) != nil
+            guard let below, try await executor.reader.view(quotas: true).excessLimit(below) != nil
             else { break }
             target = next
-            try await compact(to: next, Self.effect("compact:\(next)", next, seen.newest), performer)
+            try await compact(to: next, Self.effect("compact:\(next)", next, seen.newest), executor)
         }
         outputs.revision = target
         return outputs
     }
 
-    private func compact(to target: Int64, _ effect: Effect, _ performer: Performer) async throws(StepFailure) {
+    private func compact(to target: Int64, _ effect: Effect, _ executor: ChangeExecutor) async throws(StepFailure) {
         // If the members cannot be read, the answer of one is enough.
         // A member that responds without serving would never answer.
-        let members = physical ? (try? await performer.reader.view(votes: true).members.filter(\.isServing)) ?? [] : nil
+        let members = physical ? (try? await executor.reader.view(votes: true).members.filter(\.isServing)) ?? [] : nil
         let calls = CompactionCalls(to: target, waitingFor: members, isMeasured: below != nil)
-        try await performer.perform(effect) { client in try await calls.make(with: client) }
-        await performer.reader.refreshSizes(of: members ?? [], within: .seconds(600))
+        try await executor.perform(effect) { client in try await calls.make(with: client) }
+        await executor.reader.refreshSizes(of: members ?? [], within: .seconds(600))
     }
 
     func verify(
@@ -291,7 +292,9 @@ struct CompactionCalls {
     var endpoints: [EtcdEndpoint]
 
     init(to target: Int64, waits: Bool, endpoints: [EtcdEndpoint]) {
-        (self.target, self.waits, self.endpoints) = (target, waits, endpoints)
+        self.target = target
+        self.waits = waits
+        self.endpoints = endpoints
     }
 
     /// - Parameter isMeasured: whether the free space is read next. A single member of etcd 3.4 then gets two calls.

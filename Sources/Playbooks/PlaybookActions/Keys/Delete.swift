@@ -116,7 +116,9 @@ struct Delete: Action, ReadsFiles, ReadsKeys, ReadsAhead, HasMomentaryOutputs {
         found.isDivided = listedIn == nil && found.count > 100_000
         if let listedIn {
             let listed = try await ListedKeys(in: listedIn, keys, cluster)
-            (found.listed, found.count, found.pair) = (listed, listed.count, nil)
+            found.listed = listed
+            found.count = listed.count
+            found.pair = nil
         }
         return found
     }
@@ -166,44 +168,44 @@ struct Delete: Action, ReadsFiles, ReadsKeys, ReadsAhead, HasMomentaryOutputs {
     }
 
     func act(
-        _ found: Found, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ found: Found, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
-        if let plain = performer.reader.plainWrite { return try await delete(plain, effect, performer) }
+        if let plain = executor.reader.plainWrite { return try await delete(plain, effect, executor) }
         var outputs = prediction.outputs
         if let listed = found.listed {
-            try await listed.delete(prediction.effects, at: found.revision, performer)
-            outputs.revision = try await performer.reader.get(countRequest).header.revision
+            try await listed.delete(prediction.effects, at: found.revision, executor)
+            outputs.revision = try await executor.reader.get(countRequest).header.revision
             return outputs
         }
         var deleted: Int64 = 0
         var parts = DeletionParts(keys, found)
         let isDivided = found.isDivided || found.deletedBefore > 0
-        if isDivided { performer.beginParts(of: [effect]) }
-        while let part = try await parts.next(performer.reader) {
-            let (count, revision) = try await delete(part, found, effect, performer)
+        if isDivided { executor.beginParts(of: [effect]) }
+        while let part = try await parts.next(executor.reader) {
+            let (count, revision) = try await delete(part, found, effect, executor)
             deleted += count
             outputs.revision = revision
             guard isDivided else { continue }
-            performer.reader.add(["deleted": .integer(count)])
-            performer.progress(.init(what: "keys", done: deleted, total: found.count, isBytes: false))
+            executor.reader.add(["deleted": .integer(count)])
+            executor.progress(.init(what: "keys", done: deleted, total: found.count, isBytes: false))
         }
         if deleted != found.count {
-            performer.note("another client had already deleted \(KeyWords.count(found.count &- deleted))")
+            executor.note("another client had already deleted \(KeyWords.count(found.count &- deleted))")
         }
         // The response proves that the key is gone.
-        if keys.isSingleKey { performer.skipReadingBack() }
+        if keys.isSingleKey { executor.skipReadingBack() }
         outputs.deleted = deleted
         return outputs
     }
 
-    private func delete(_ plain: PlainWrite, _ effect: Effect, _ performer: Performer) async throws(StepFailure)
+    private func delete(_ plain: PlainWrite, _ effect: Effect, _ executor: ChangeExecutor) async throws(StepFailure)
         -> Outputs
     {
         var request = DeleteRequest(keys)
         request.returnsPrevious = plain.returnsPrevious
-        let response: DeleteResponse = try await performer.perform(
-            [effect], seen: performer.reader.highestRevision, made: { $0.deleted > 0 ? [effect] : [] }
+        let response: DeleteResponse = try await executor.perform(
+            [effect], seen: executor.reader.highestRevision, made: { $0.deleted > 0 ? [effect] : [] }
         ) { client in
             do {
                 let response = try await client.txn(Txn(then: [.delete(request)]))
@@ -214,15 +216,15 @@ struct Delete: Action, ReadsFiles, ReadsKeys, ReadsAhead, HasMomentaryOutputs {
                 return answer
             } catch let error as EtcdError where error.code == .noSpace {
                 // Some servers refuse every transaction while they are out of space, and no key can be written then.
-                try await performer.expectLock()
+                try await executor.expectLock()
                 return try await client.delete(request, options: .default)
             }
         }
         plain.previous = response.previous
-        performer.skipReadingBack()
+        executor.skipReadingBack()
         if response.deleted == 0 {
-            performer.withdraw(effect)
-            performer.note("nothing to delete for \(KeyWords.range(keys))")
+            executor.withdraw(effect)
+            executor.note("nothing to delete for \(KeyWords.range(keys))")
         }
         var outputs = Outputs()
         outputs.deleted = response.deleted
@@ -231,10 +233,10 @@ struct Delete: Action, ReadsFiles, ReadsKeys, ReadsAhead, HasMomentaryOutputs {
     }
 
     private func delete(
-        _ part: KeyRange, _ found: Found, _ effect: Effect, _ performer: Performer
+        _ part: KeyRange, _ found: Found, _ effect: Effect, _ executor: ChangeExecutor
     ) async throws(StepFailure) -> (deleted: Int64, revision: Int64) {
-        try await performer.perform(effect, seen: found.revision) { client in
-            let options = performer.reader.live.options(for: [part])
+        try await executor.perform(effect, seen: found.revision) { client in
+            let options = executor.reader.live.options(for: [part])
             do {
                 // Holds if no key of the range was written since it was read.
                 let nothingNewer = Compare(part, .less, .modRevision(found.revision &+ 1))
@@ -248,9 +250,11 @@ struct Delete: Action, ReadsFiles, ReadsKeys, ReadsAhead, HasMomentaryOutputs {
                 // Some servers refuse every transaction while they are out of space. No key can be written then, so a
                 // plain deletion cannot conflict with another client.
                 var newer = GetRequest(part)
-                (newer.minModRevision, newer.limit, newer.keysOnly) = (found.revision &+ 1, 1, true)
-                guard try await performer.reader.get(newer).keyValues.isEmpty else { throw changedMeanwhile }
-                try await performer.expectLock()
+                newer.minModRevision = found.revision &+ 1
+                newer.limit = 1
+                newer.keysOnly = true
+                guard try await executor.reader.get(newer).keyValues.isEmpty else { throw changedMeanwhile }
+                try await executor.expectLock()
                 let answer = try await client.delete(DeleteRequest(part), options: options)
                 return (answer.deleted, answer.header.revision)
             }
@@ -332,7 +336,8 @@ private struct DeletionParts {
     private var start: [UInt8]?
 
     init(_ range: KeyRange, _ found: Delete.Found) {
-        (self.range, start) = (range, range.key)
+        self.range = range
+        start = range.key
         guard found.isDivided else { return }
         pages = RangeReader(range, revision: found.revision, keysOnly: true)
     }

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import ClusterReading
@@ -80,8 +80,8 @@ struct Export: Action {
             count: answer.count - (try await locks(answer.header.revision, cluster)),
             revision: revision ?? answer.header.revision,
             sample: answer.keyValues)
-        let places = try await place.places(for: address, cluster)
-        do throws(BackupProblem) { try await places.check(address, replacing: replaces(cluster)) } catch {
+        let stores = try await place.stores(for: address, cluster)
+        do throws(BackupProblem) { try await stores.check(address, replacing: replaces(cluster)) } catch {
             throw StepFailure(error)
         }
         return seen
@@ -108,12 +108,12 @@ struct Export: Action {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
         var outputs = prediction.outputs
         outputs.revision = seen.revision
-        outputs.count = try await performer.perform(effect, seen: seen.revision) { _ in try await write(seen, performer)
+        outputs.count = try await executor.perform(effect, seen: seen.revision) { _ in try await write(seen, executor)
         }
         return outputs
     }
@@ -133,31 +133,31 @@ struct Export: Action {
         return .made(outputs)
     }
 
-    private func write(_ seen: Observation, _ performer: Performer) async throws(StepFailure) -> Int64 {
-        let places = try await place.places(for: address, performer.reader)
-        return try await places.write(address, replacing: replaces(performer.reader), as: place.encoding) {
+    private func write(_ seen: Observation, _ executor: ChangeExecutor) async throws(StepFailure) -> Int64 {
+        let stores = try await place.stores(for: address, executor.reader)
+        return try await stores.write(address, replacing: replaces(executor.reader), as: place.encoding) {
             file async throws(StepFailure) in
-            do { return try await write(seen, to: KeyFileWriter(file, isYAML: form == .yaml), performer) } catch {
+            do { return try await write(seen, to: KeyFileWriter(file, isYAML: form == .yaml), executor) } catch {
                 throw StepFailure(changing: error)
             }
         }.value
     }
 
-    private func write(_ seen: Observation, to file: KeyFileWriter, _ performer: Performer) async throws -> Int64 {
+    private func write(_ seen: Observation, to file: KeyFileWriter, _ executor: ChangeExecutor) async throws -> Int64 {
         var (file, pages) = (file, RangeReader(range.range, revision: seen.revision))
         pages.prepare(for: seen.sample)
-        var next = try await pages.first(performer.reader)
-        let lockKey = performer.reader.lockKey
+        var next = try await pages.first(executor.reader)
+        let lockKey = executor.reader.lockKey
         while let (page, rest) = next {
             // The cluster reads the next page while this one is written.
             let reading: @Sendable () async -> Result<(pairs: [KeyValue], rest: RangeReader)?, StepFailure> = {
-                do throws(StepFailure) { return .success(try await rest.first(performer.reader)) } catch {
+                do throws(StepFailure) { return .success(try await rest.first(executor.reader)) } catch {
                     return .failure(error)
                 }
             }
             next = try await alongside(reading) { following in
                 try await file.write(page.lazy.filter { $0.key != lockKey }.map { KeyFile.Pair($0) })
-                performer.progress(.init(what: "keys", done: file.count, total: seen.count, isBytes: false))
+                executor.progress(.init(what: "keys", done: file.count, total: seen.count, isBytes: false))
                 return try await following.value().get()
             }
         }

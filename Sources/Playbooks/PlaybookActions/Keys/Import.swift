@@ -113,9 +113,9 @@ struct Import: Action, ReadsFiles, ReadsKeys {
     }
 
     func act(
-        _ seen: PairWriter.Observation, _ prediction: Prediction<WrittenKeys>, through performer: Performer
+        _ seen: PairWriter.Observation, _ prediction: Prediction<WrittenKeys>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> WrittenKeys {
-        try await writer.act(seen, prediction, through: performer)
+        try await writer.act(seen, prediction, through: executor)
     }
 
     func verify(

@@ -23,7 +23,9 @@ struct ImportWrites: RandomAccessCollection, Sendable, Equatable {
 
     /// All pairs, for a range without keys.
     init(filling pairs: KeyPairs) {
-        (self.pairs, places, fillVacantRange) = (pairs, pairs.indices.map { Int32($0) }, true)
+        self.pairs = pairs
+        places = pairs.indices.map { Int32($0) }
+        fillVacantRange = true
     }
 
     var startIndex: Int { 0 }

@@ -7,20 +7,21 @@ import PlaybookRecord
 package enum KeyWords {
     /// `5B`, `5B, lease 694d71ddacfda227`.
     static func size(_ pair: KeyValue) -> String {
-        let size = pair.value == StandIn.value ? "a value \(StandIn.words)" : "\(ByteSize(Int64(pair.value.count)))"
+        let size =
+            pair.value == Placeholder.value ? "a value \(Placeholder.words)" : "\(ByteSize(Int64(pair.value.count)))"
         return adding(lease: pair.lease, to: size)
     }
 
     fileprivate static func adding(lease: Int64, to value: String) -> String {
         guard lease != 0 else { return value }
-        return "\(value), lease \(StandIn.isID(lease) ? StandIn.words : LeaseID(lease).text)"
+        return "\(value), lease \(Placeholder.isID(lease) ? Placeholder.words : LeaseID(lease).text)"
     }
 
     /// The text for a pair before and after a write. The two texts differ if the pairs do.
     static func change(from found: KeyValue?, to written: KeyValue) -> (before: String?, after: String) {
         guard let found else { return (nil, size(written)) }
         let (before, after) = (size(found), size(written))
-        guard before == after, written.value != StandIn.value else { return (before, after) }
+        guard before == after, written.value != Placeholder.value else { return (before, after) }
         return (before, found.value == written.value ? "\(after), written again" : "\(after), another value")
     }
 
@@ -87,16 +88,16 @@ extension Effect {
 }
 
 extension DocumentChange.OldValue {
-    /// A recorded state fills its values with a byte that no text has, and the model has a stand-in for some.
+    /// A recorded state fills its values with a byte that no text has, and the model has a placeholder for some.
     fileprivate init(_ found: KeyValue) {
         let isFilled = !found.value.isEmpty && found.value.allSatisfy { $0 >= 0xFE }
-        self = isFilled || found.value == StandIn.value ? .unknown : .bytes(found.value)
+        self = isFilled || found.value == Placeholder.value ? .unknown : .bytes(found.value)
     }
 }
 
 extension KeyValue {
     /// The pair for the model of a plan, if its value has a secret. Later steps can then neither show nor hash it.
-    var withoutSecret: KeyValue { KeyValue(key: key, value: StandIn.value, lease: lease) }
+    var withoutSecret: KeyValue { KeyValue(key: key, value: Placeholder.value, lease: lease) }
 }
 
 extension Prediction {
@@ -116,7 +117,7 @@ extension Effect.Contents {
     init(replacing found: KeyValue?, with value: [UInt8]?, lease: Int64 = 0) {
         let numbers: [Int64] = [Int64(found?.value.count ?? 0), found?.lease ?? 0, Int64(value?.count ?? 0), lease]
         self.init(old: found?.value, new: value, oldRevision: found?.modRevision ?? 0, counts: numbers)
-        if value != nil { terms = ["lease=\(StandIn.isID(lease) ? "new" : String(lease, radix: 16))"] }
+        if value != nil { terms = ["lease=\(Placeholder.isID(lease) ? "new" : String(lease, radix: 16))"] }
     }
 
     /// For a change whose facts are numbers.

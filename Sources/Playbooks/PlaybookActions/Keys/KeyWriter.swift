@@ -33,7 +33,7 @@ struct KeyChange: Sendable {
 
 /// Changes keys in transactions that are as large as the server accepts.
 struct KeyWriter {
-    let performer: Performer
+    let executor: ChangeExecutor
     /// The keys, in words.
     private let what: String
     /// The number of changes in one transaction, which shrinks if the server accepts fewer.
@@ -54,8 +54,8 @@ struct KeyWriter {
         return count > 0 && distance == count - 1
     }
 
-    init(_ performer: Performer, batch: Int64, what: String) {
-        self.performer = performer
+    init(_ executor: ChangeExecutor, batch: Int64, what: String) {
+        self.executor = executor
         self.what = what
         size = batch == Self.usualSize + 1 ? Self.usualSize : Int(batch)
     }
@@ -106,10 +106,10 @@ struct KeyWriter {
             bytes = group.reduce(bytes) { $0 + $1.bytes }
         }
         let keys = ends(from: groups.first?.first, to: groups.last?.last)
-        return try await performer.perform([effect], keys: keys, made: { _ in [effect] }) { [groups] client in
+        return try await executor.perform([effect], keys: keys, made: { _ in [effect] }) { [groups] client in
             let failures = await client.concurrently(groups) { await fill(with: $0, isVacant: isVacant, $1) }
             let count = zip(groups, failures).reduce(0) { $0 + ($1.1 == nil ? $1.0.count : 0) }
-            _ = performer.count(Int64(count))
+            _ = executor.count(Int64(count))
             let all = failures.compactMap(\.self)
             let worst = all.first { $0.kind == .unknown } ?? all.first { $0.kind != .conflict } ?? all.first
             if let worst { throw worst }
@@ -152,7 +152,7 @@ struct KeyWriter {
 
     private func write(_ changes: [KeyChange], _ effects: [Effect], _ seen: Int64?) async throws(StepFailure) {
         let keys = ends(from: changes.first, to: changes.last)
-        try await performer.perform(effects, seen: seen, keys: keys, made: { _ in effects }) {
+        try await executor.perform(effects, seen: seen, keys: keys, made: { _ in effects }) {
             try await send(changes, $0)
         }
     }
@@ -176,12 +176,12 @@ struct KeyWriter {
         let txn = Txn(if: conditions, then: changes.flatMap(\.operations))
         let response = try await client.txn(txn, isDivisible: changes.count > 1) {
             let keys = changes.flatMap(\.seen)
-            let found = try await performer.reader.pairs(of: keys.map(\.key))
+            let found = try await executor.reader.pairs(of: keys.map(\.key))
             return found.map { $0?.modRevision ?? 0 } == keys.map(\.revision)
         }
         guard response.succeeded else { return false }
         let revision = response.header.revision
-        performer.reader.see(revision: revision)
+        executor.reader.see(revision: revision)
         revisions.span.withLock { $0 = (min($0.first, revision), max($0.last, revision), $0.count + 1) }
         return true
     }

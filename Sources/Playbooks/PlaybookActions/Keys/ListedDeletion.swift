@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterReading
 import EtcdClient
@@ -28,7 +28,8 @@ struct ListedKeys: Sendable, Equatable {
     /// Looks for the keys of a file, which must all be in the range.
     init(in file: String, _ range: KeyRange, _ cluster: ClusterReader) async throws(StepFailure) {
         let listed = try await Self.names(in: file, range)
-        (edits, digest) = (cluster.edits, ValueDigest(ofFile: LocalBackup(path: file)))
+        edits = cluster.edits
+        digest = ValueDigest(ofFile: LocalBackup(path: file))
         keys = cluster.changedKeys
         let pairs = KeyPairs(listed.lazy.map { KeyFile.Pair(key: $0, value: []) })
         // A key that was created after the step began to delete is not the one that the file means.
@@ -79,9 +80,9 @@ struct ListedKeys: Sendable, Equatable {
     /// Deletes the keys, unless they have changed.
     ///
     /// - Parameter summary: the effect that includes all deletions, if there are too many.
-    func delete(_ summary: [Effect], at revision: Int64, _ performer: Performer) async throws(StepFailure) {
-        var writer = KeyWriter(performer, batch: 127, what: "the list")
-        if effects.isEmpty { performer.beginParts(of: summary) }
+    func delete(_ summary: [Effect], at revision: Int64, _ executor: ChangeExecutor) async throws(StepFailure) {
+        var writer = KeyWriter(executor, batch: 127, what: "the list")
+        if effects.isEmpty { executor.beginParts(of: summary) }
         var rest = names.indices[...]
         while !rest.isEmpty {
             let changes = rest.lazy.map { KeyChange.delete(names[$0], found: revisions[$0]) }
@@ -89,8 +90,8 @@ struct ListedKeys: Sendable, Equatable {
                 effects.isEmpty ? summary : Array(effects[rest.prefix(count)])
             }
             rest = rest.dropFirst(deleted)
-            performer.reader.add(["deleted": .integer(Int64(deleted))])
-            performer.progress(.init(what: "keys", done: count - Int64(rest.count), total: count, isBytes: false))
+            executor.reader.add(["deleted": .integer(Int64(deleted))])
+            executor.progress(.init(what: "keys", done: count - Int64(rest.count), total: count, isBytes: false))
         }
     }
 

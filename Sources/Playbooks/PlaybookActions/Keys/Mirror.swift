@@ -162,7 +162,8 @@ struct Mirror: Action, HasMomentaryOutputs {
             prediction.outputs.changed = !prediction.effects.isEmpty
         }
         prediction.notes = notes(seen)
-        (prediction.source, prediction.sourceCluster) = (seen.source, from)
+        prediction.source = seen.source
+        prediction.sourceCluster = from
         return prediction
     }
 
@@ -195,32 +196,32 @@ struct Mirror: Action, HasMomentaryOutputs {
     }
 
     func act(
-        _ seen: MirrorDifference, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: MirrorDifference, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         let areShared = keepLeases == true && seen.isInOneCluster
         // A repeated step renews the leases of its copies, also if it has nothing to write.
         guard !prediction.effects.isEmpty || !areShared && !seen.leasedCopies.isEmpty else { return prediction.outputs }
         let hasLeases = follow != nil || !seen.sourceLeases.isEmpty || !seen.leasedCopies.isEmpty
         guard keepLeases != false, hasLeases else {
-            return try await make(prediction, seen, leases: nil, performer)
+            return try await make(prediction, seen, leases: nil, executor)
         }
-        return try await performer.renewingLeases { renewals throws(StepFailure) in
-            try await performer.reader.reading(in: from) { source throws(StepFailure) in
+        return try await executor.renewingLeases { renewals throws(StepFailure) in
+            try await executor.reader.reading(in: from) { source throws(StepFailure) in
                 if !areShared { renewals.attach(seen.leasedCopies) }
                 let leases = MirrorLeases(source: source, renewals: renewals, areShared: areShared)
-                return try await make(prediction, seen, leases: leases, performer)
+                return try await make(prediction, seen, leases: leases, executor)
             }
         }
     }
 
     private func make(
-        _ prediction: Prediction<Outputs>, _ seen: MirrorDifference, leases: MirrorLeases?, _ performer: Performer
+        _ prediction: Prediction<Outputs>, _ seen: MirrorDifference, leases: MirrorLeases?, _ executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
-        var writer = MirrorWriter(performer, batch: batch, what: KeyWords.range(target))
+        var writer = MirrorWriter(executor, batch: batch, what: KeyWords.range(target))
         writer.leases = leases
         var outputs = prediction.outputs
         for effect in prediction.effects where effect.id != MirrorLeases.effect.id {
-            performer.beginParts(of: [effect])
+            executor.beginParts(of: [effect])
             switch effect.id {
             case Self.copying: try await copy(seen, effect, &writer, of: seen.writes) { $0.value != nil }
             case Self.pruning: try await copy(seen, effect, &writer, of: seen.surplus) { $0.value == nil }
@@ -228,7 +229,7 @@ struct Mirror: Action, HasMomentaryOutputs {
             }
         }
         if writer.madePermanent > seen.leased {
-            performer.add(
+            executor.add(
                 StepNote.warning("keys with a lease were copied while following, and their copies never expire"))
         }
         outputs.written = writer.written
@@ -236,11 +237,11 @@ struct Mirror: Action, HasMomentaryOutputs {
         outputs.changed = writer.written + writer.deleted > 0
         guard let leases = writer.leases, !leases.renewals.isEmpty || !leases.ended.isEmpty else { return outputs }
         if !grantsLeases(seen), !leases.renewals.isEmpty {
-            performer.add(.warning(Self.expiry(of: "keys with a lease")))
+            executor.add(.warning(Self.expiry(of: "keys with a lease")))
         }
         // The copies must not expire while they are read back.
-        for note in try await readBack(outputs, without: leases.ended, performer.reader) { performer.note(note) }
-        performer.skipReadingBack()
+        for note in try await readBack(outputs, without: leases.ended, executor.reader) { executor.note(note) }
+        executor.skipReadingBack()
         return outputs
     }
 
@@ -304,7 +305,8 @@ struct Mirror: Action, HasMomentaryOutputs {
                 leavingOut: cluster.lockKey)
             comparison.leases = copiedLeases(isInOneCluster: isInOneCluster)
             comparison.leases.missing = ended
-            (comparison.isInOneCluster, comparison.reviewedName) = (from == nil, cluster.reviewedName)
+            comparison.isInOneCluster = from == nil
+            comparison.reviewedName = cluster.reviewedName
             if revision == nil { comparison.changedKeys = cluster.changedKeys }
             var difference = try await comparison.run(revision: revision ?? there.header.revision, take)
             difference.targetRevision = here.header.revision
@@ -345,7 +347,7 @@ struct Mirror: Action, HasMomentaryOutputs {
         do throws(StepFailure) {
             // With a saved plan, a later write of another client must be a conflict, so that it is judged first.
             let pinned = seen.written.isBound ? seen.targetRevision : nil
-            _ = try await difference(at: seen.revision, targetRevision: pinned, writer.performer.reader) {
+            _ = try await difference(at: seen.revision, targetRevision: pinned, writer.executor.reader) {
                 part throws(StepFailure) in
                 try await copier.write(part.filter(isMeant), as: { _ in [effect] }, at: seen.revision, &done, of: total)
             }
@@ -365,11 +367,11 @@ struct Mirror: Action, HasMomentaryOutputs {
         let revision = seen.revision
         let leases = copiedLeases(isInOneCluster: seen.isInOneCluster)
         guard let follow else { return revision }
-        let performer = writer.performer
-        let lockKey = performer.reader.lockKey
+        let executor = writer.executor
+        let lockKey = executor.reader.lockKey
         var (last, copier) = (revision, writer)
-        performer.reader.wait(for: "changes of \(KeyWords.range(source)), for \(follow)")
-        try await performer.reader.readingOneSide(in: from) { other throws(StepFailure) in
+        executor.reader.wait(for: "changes of \(KeyWords.range(source)), for \(follow)")
+        try await executor.reader.readingOneSide(in: from) { other throws(StepFailure) in
             var sender = try await Self.count(.key(source.key), other).header.memberID
             let request = WatchRequest(source, startRevision: revision + 1)
             try await other.updates(of: request, for: follow.duration) { update throws(StepFailure) in

@@ -106,7 +106,8 @@ struct MirrorChange: Sendable {
 
     /// Nil for keys that are not copied.
     init?(_ event: WatchEvent, _ renaming: MirrorRenaming, leavingOut lockKey: [UInt8]?) {
-        (key, lease) = (renaming.renamed(event.keyValue.key), event.keyValue.lease)
+        key = renaming.renamed(event.keyValue.key)
+        lease = event.keyValue.lease
         guard event.keyValue.key != lockKey, key != lockKey else { return nil }
         switch event.kind {
         case .put: value = event.keyValue.value
@@ -144,7 +145,8 @@ struct MirrorComparison {
         revision: Int64, _ take: ([MirrorWrite]) async throws(StepFailure) -> Void
     ) async throws(StepFailure) -> MirrorDifference {
         var difference = MirrorDifference(revision: revision)
-        (difference.written, difference.deleted) = (changedKeys, changedKeys)
+        difference.written = changedKeys
+        difference.deleted = changedKeys
         var digest = PairsDigest()
         var (part, bytes): ([MirrorWrite], Int) = ([], 0)
         while let (key, original, copy) = try await keys.next() {
@@ -162,7 +164,8 @@ struct MirrorComparison {
             bytes += write.bytes
             guard bytes >= Self.partBytes else { continue }
             try await take(part)
-            (part, bytes) = ([], 0)
+            part = []
+            bytes = 0
         }
         if !part.isEmpty { try await take(part) }
         difference.source = keys.first.digest ?? (changedKeys.isBound ? digest.value : nil)

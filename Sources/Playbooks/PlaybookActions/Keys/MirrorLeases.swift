@@ -35,14 +35,14 @@ struct MirrorLeases {
     ///
     /// - Returns: the writes, without those whose lease has ended in the source: these keys are gone there.
     mutating func provide(
-        for writes: [MirrorWrite], _ performer: Performer
+        for writes: [MirrorWrite], _ executor: ChangeExecutor
     ) async throws(StepFailure) -> [MirrorWrite] {
         let leased = writes.filter { $0.lease != 0 && !renewals.has($0.lease) }
         var wanted = Dictionary(leased.map { ($0.sourceLease, $0.lease) }) { $1 }
         // A client can grant a lease again with the same ID.
         ended.subtract(wanted.keys)
         if areShared {
-            let missing = try await performer.reader.missingLeases(among: wanted.values)
+            let missing = try await executor.reader.missingLeases(among: wanted.values)
             wanted = wanted.filter { missing.contains($0.value) }
         }
         let ids = Array(wanted.keys)
@@ -54,7 +54,7 @@ struct MirrorLeases {
             if lease.ttl >= 0, let copy = wanted[id] { times[copy] = lease.grantedTTL } else { ended.insert(id) }
         }
         if !times.isEmpty {
-            try await performer.perform(Self.effect) { [renewals, times] client in
+            try await executor.perform(Self.effect) { [renewals, times] client in
                 try await client.grant(times.map { ($0.key, $0.value) }) { id, isNew in
                     renewals.add(id, seconds: isNew ? times[id] ?? 0 : 0)
                 }

@@ -16,11 +16,11 @@ struct MirrorWriter {
     var leases: MirrorLeases?
 
     /// - Parameter what: the target, in words.
-    init(_ performer: Performer, batch: Int64, what: String) {
-        writer = KeyWriter(performer, batch: batch, what: what)
+    init(_ executor: ChangeExecutor, batch: Int64, what: String) {
+        writer = KeyWriter(executor, batch: batch, what: what)
     }
 
-    var performer: Performer { writer.performer }
+    var executor: ChangeExecutor { writer.executor }
 
     /// - Parameters:
     ///   - effects: returns the effects of some of the writes.
@@ -30,9 +30,9 @@ struct MirrorWriter {
         _ done: inout Int64, of total: Int64
     ) async throws(StepFailure) {
         let start = done
-        try await carryOut(writes, effects, revision) { [performer] count in
+        try await carryOut(writes, effects, revision) { [executor] count in
             done = start + Int64(count)
-            performer.progress(.init(what: "keys", done: min(done, total), total: total, isBytes: false))
+            executor.progress(.init(what: "keys", done: min(done, total), total: total, isBytes: false))
         }
     }
 
@@ -51,7 +51,7 @@ struct MirrorWriter {
 
     /// The changes that are not applied yet.
     private func writes(_ changes: [MirrorChange], _ rule: CopiedLeases) async throws(StepFailure) -> [MirrorWrite] {
-        let pairs = try await performer.reader.existingPairs(of: changes.map(\.key))
+        let pairs = try await executor.reader.existingPairs(of: changes.map(\.key))
         let copies = Dictionary(pairs.map { ($0.key, $0) }) { $1 }
         return changes.filter { !rule.isEqual(copies[$0.key], to: $0.value, sourceLease: $0.lease) }.map {
             MirrorWrite(
@@ -65,8 +65,8 @@ struct MirrorWriter {
         _ writes: [MirrorWrite], _ effects: (ArraySlice<MirrorWrite>) -> [Effect], _ revision: Int64,
         _ report: (Int) -> Void
     ) async throws(StepFailure) {
-        let performer = performer
-        var rest = (try await leases?.provide(for: writes, performer) ?? writes)[...]
+        let executor = executor
+        var rest = (try await leases?.provide(for: writes, executor) ?? writes)[...]
         while !rest.isEmpty {
             let changes = rest.lazy.map(\.change)
             let count: Int
@@ -79,7 +79,7 @@ struct MirrorWriter {
             let puts = Int64(rest.prefix(count).count { $0.value != nil })
             written += puts
             deleted += Int64(count) - puts
-            performer.reader.add(["written": .integer(puts), "deleted": .integer(Int64(count) - puts)])
+            executor.reader.add(["written": .integer(puts), "deleted": .integer(Int64(count) - puts)])
             rest = rest.dropFirst(count)
             report(writes.count - rest.count)
         }

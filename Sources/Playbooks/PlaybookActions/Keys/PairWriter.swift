@@ -145,7 +145,7 @@ struct PairWriter: Sendable {
 
     /// A plan against a recorded state has not read the secrets, so it takes such a key for unchanged if it exists.
     private func holds(_ found: KeyValue, _ value: [UInt8]) -> Bool {
-        found.value == value || secretKeys.contains(found.key) && value == StandIn.value
+        found.value == value || secretKeys.contains(found.key) && value == Placeholder.value
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<WrittenKeys> {
@@ -166,7 +166,8 @@ struct PairWriter: Sendable {
         let effects = effect(of: seen).map { [$0] } ?? seen.writes?.map(effectWithPaths) ?? []
         var prediction = Prediction(
             effects: effects, outputs: outputs, notes: notes.asNotes, edits: seen.edits)
-        (prediction.source, prediction.keepsOtherValues) = (seen.whole.digest, kept > 0)
+        prediction.source = seen.whole.digest
+        prediction.keepsOtherValues = kept > 0
         prediction.mark(seen.whole.decrypted)
         // Another client may change the other keys before the writes.
         prediction.isCompared = summary.equal == 0 && kept == 0 && seen.withoutLease.count == 0
@@ -176,28 +177,28 @@ struct PairWriter: Sendable {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> WrittenKeys {
-        do throws(StepFailure) { return try await writeAll(seen, prediction, through: performer) } catch {
+        do throws(StepFailure) { return try await writeAll(seen, prediction, through: executor) } catch {
             guard case .living = leases, error.code == .leaseNotFound else { throw error }
             throw .changedMeanwhile("the lease of a key")
         }
     }
 
     private func writeAll(
-        _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> WrittenKeys {
         let effect = effect(of: seen)
         let total = Int64(seen.summary.count)
-        var writer = KeyWriter(performer, batch: batch, what: source)
+        var writer = KeyWriter(executor, batch: batch, what: source)
         writer.notesKeys = true
-        var written = performer.count(0)
-        if let effect { performer.beginParts(of: [effect]) }
+        var written = executor.count(0)
+        if let effect { executor.beginParts(of: [effect]) }
         if let writes = seen.writes {
             try await write(writes, as: effect, of: total, &writer, &written)
         } else if total > 0 {
             let kept = existing
-            try await eachComparedPart(performer.reader) { part throws(StepFailure) in
+            try await eachComparedPart(executor.reader) { part throws(StepFailure) in
                 // With a saved plan, a later write of another client is judged before it is overwritten.
                 let isNewer = seen.keys.isBound && part.writes.newestFound > seen.summary.newestReplaced
                 guard kept != .fail || part.writes.foundCount == 0, !isNewer else {
@@ -207,7 +208,7 @@ struct PairWriter: Sendable {
             }
         }
         // Every key has been written, and none has changed since. Reading many of them again would take long.
-        if effect != nil, prediction.isCompared, written == total, writer.wroteAlone { performer.skipReadingBack() }
+        if effect != nil, prediction.isCompared, written == total, writer.wroteAlone { executor.skipReadingBack() }
         var outputs = prediction.outputs
         outputs.unchanged = outputs.unchanged.map { $0 + total - written }
         outputs.written = written
@@ -285,16 +286,16 @@ struct PairWriter: Sendable {
                 let count = try await writer.fill(
                     with: rest.lazy.map(change), as: effect, isVacant: writes.fillVacantRange, inParallel: isParallel)
                 rest = rest.dropFirst(count)
-                written = writer.performer.count(0)
-                writer.performer.progress(.init(what: "keys", done: min(written, total), total: total, isBytes: false))
+                written = writer.executor.count(0)
+                writer.executor.progress(.init(what: "keys", done: min(written, total), total: total, isBytes: false))
                 continue
             }
             let count = try await writer.writeFirst(of: rest.lazy.map(change)) { count in
                 effect.map { [$0] } ?? rest.prefix(count).map(self.effect)
             }
             rest = rest.dropFirst(count)
-            written = writer.performer.count(Int64(count))
-            writer.performer.progress(.init(what: "keys", done: min(written, total), total: total, isBytes: false))
+            written = writer.executor.count(Int64(count))
+            writer.executor.progress(.init(what: "keys", done: min(written, total), total: total, isBytes: false))
         }
     }
 

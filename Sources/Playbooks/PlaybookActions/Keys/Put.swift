@@ -8,7 +8,7 @@ import PlaybookRecord
 import YAMLSyntax
 
 /// `put`: writes one key, unless it already has the value.
-struct Put: Action, ReadsKeys, ReadsAhead, AcceptsStandIns, Batching {
+struct Put: Action, ReadsKeys, ReadsAhead, AcceptsPlaceholders, Batching {
     static let name = "put"
     static let presentation = ActionPresentation(verboseOutputs: ["version", "revision"])
     static let needs = ClusterNeed.keys
@@ -57,7 +57,7 @@ struct Put: Action, ReadsKeys, ReadsAhead, AcceptsStandIns, Batching {
     static let traits: Set<ActionTrait> = [
         .comparesBeforeWriting, .readsAhead, .batches, .writesGivenValues, .comparesMembers,
     ]
-    static let standIns = ["value": String(decoding: StandIn.value, as: UTF8.self)]
+    static let placeholders = ["value": String(decoding: Placeholder.value, as: UTF8.self)]
     static var batchOutputs: (any OutputSet.Type)? { WrittenKeys.self }
     static func batch(of items: [Put]) -> (any Action)? { PutBatch(puts: items) }
 
@@ -137,14 +137,14 @@ struct Put: Action, ReadsKeys, ReadsAhead, AcceptsStandIns, Batching {
 
     func predict(_ found: KeyValue?) throws(StepFailure) -> Prediction<Outputs> {
         guard let written = fields.request.result(on: found) else {
-            if let reason = try reasonToLeave(found) { return unchanged(found, because: reason) }
+            if let reason = try skipReason(found) { return unchanged(found, because: reason) }
             throw .nothingToKeep(key)
         }
-        let isKnown = fields.ignoreValue || fields.hasSecret || written.value != StandIn.value
+        let isKnown = fields.ignoreValue || fields.hasSecret || written.value != Placeholder.value
         if let found, !always, isKnown, written.value == found.value, written.lease == found.lease {
             return unchanged(found)
         }
-        if let reason = try reasonToLeave(found) { return unchanged(found, because: reason) }
+        if let reason = try skipReason(found) { return unchanged(found, because: reason) }
         var outputs = Outputs()
         outputs.changed = true
         outputs.version = (found?.version ?? 0) &+ 1
@@ -176,40 +176,40 @@ struct Put: Action, ReadsKeys, ReadsAhead, AcceptsStandIns, Batching {
     }
 
     func act(
-        _ found: KeyValue?, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ found: KeyValue?, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
-        if let plain = performer.reader.plainWrite {
-            do throws(StepFailure) { return try await write(plain, over: found, effect, performer) } catch {
+        if let plain = executor.reader.plainWrite {
+            do throws(StepFailure) { return try await write(plain, over: found, effect, executor) } catch {
                 throw error.code == .keyNotFound ? .nothingToKeep(key) : error
             }
         }
         let seen = Compare(.key(fields.key.bytes), .equal, .modRevision(found?.modRevision ?? 0))
         let txn = Txn(if: [seen], then: [.put(fields.request)])
-        let response = try await performer.perform(effect, seen: found?.modRevision ?? 0) { client in
+        let response = try await executor.perform(effect, seen: found?.modRevision ?? 0) { client in
             let response = try await client.txn(txn) {
-                try await performer.reader.get(GetRequest(.key(fields.key.bytes))).keyValues.first == found
+                try await executor.reader.get(GetRequest(.key(fields.key.bytes))).keyValues.first == found
             }
             guard response.succeeded else { throw StepFailure.changedMeanwhile("\(key)") }
             return response
         }
         var outputs = prediction.outputs
         outputs.revision = response.header.revision
-        performer.reader.see(revision: response.header.revision)
+        executor.reader.see(revision: response.header.revision)
         return outputs
     }
 
     private func write(
-        _ plain: PlainWrite, over found: KeyValue?, _ effect: Effect, _ performer: Performer
+        _ plain: PlainWrite, over found: KeyValue?, _ effect: Effect, _ executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         var request = fields.request
         request.returnsPrevious = plain.returnsPrevious
         var written = GetRequest(.key(request.key))
         written.keysOnly = true
         let txn = Txn(then: [.put(request), .get(written)])
-        let response = try await performer.perform(effect, seen: performer.reader.highestRevision) { client in
+        let response = try await executor.perform(effect, seen: executor.reader.highestRevision) { client in
             try await client.txn(txn) {
-                try await performer.reader.get(written).keyValues.first?.modRevision ?? 0 == found?.modRevision ?? 0
+                try await executor.reader.get(written).keyValues.first?.modRevision ?? 0 == found?.modRevision ?? 0
             }
         }
         var outputs = Outputs()
@@ -247,7 +247,7 @@ struct Put: Action, ReadsKeys, ReadsAhead, AcceptsStandIns, Batching {
     }
 
     /// Why the condition prevents the write; nil if it does not.
-    private func reasonToLeave(_ found: KeyValue?) throws(StepFailure) -> String? {
+    private func skipReason(_ found: KeyValue?) throws(StepFailure) -> String? {
         switch (onlyIf, found) {
         case (.isAbsent, .some): return "\(key) exists, so only-if: absent leaves it unchanged"
         case (.isPresent, nil): return "\(key) does not exist, so only-if: present does not write it"
@@ -277,7 +277,7 @@ extension StepFailure {
     }
 
     fileprivate static func otherRevision(_ key: KeyText, _ found: KeyValue?, _ wanted: Int64) -> StepFailure {
-        guard found?.modRevision != StandIn.revision else {
+        guard found?.modRevision != Placeholder.revision else {
             var failure = StepFailure(.failed, "an earlier step writes \(key), and only-if requires revision \(wanted)")
             failure.isOpen = true
             return failure
@@ -312,7 +312,7 @@ struct PutFields: ArgumentSet {
     var secretValue: SecretValue? { SecretValue(value, of: key.bytes) }
 
     var request: PutRequest {
-        var request = PutRequest(key: key.bytes, value: value?.bytesOrStandIn ?? [], lease: lease?.id ?? 0)
+        var request = PutRequest(key: key.bytes, value: value?.bytesOrPlaceholder ?? [], lease: lease?.id ?? 0)
         request.ignoreValue = ignoreValue
         request.ignoreLease = ignoreLease
         return request

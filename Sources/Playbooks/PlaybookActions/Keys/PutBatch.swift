@@ -67,9 +67,9 @@ struct PutBatch: Action, ReadsKeys {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> WrittenKeys {
-        try await seen.writer.act(seen.pairs, prediction, through: performer)
+        try await seen.writer.act(seen.pairs, prediction, through: executor)
     }
 }
 

@@ -103,7 +103,8 @@ struct Rename: Action, ReadsKeys {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Found {
         // Only the model and a saved plan need the values, and a recorded state has none.
         var found = Found(edits: cluster.isRecorded ? .unknown : cluster.edits)
-        (found.written, found.deleted) = (cluster.changedKeys, cluster.changedKeys)
+        found.written = cluster.changedKeys
+        found.deleted = cluster.changedKeys
         var pages = RangeReader(old, revision: 0, keysOnly: !found.needsValues)
         while let page = try await pages.next(cluster) {
             var names = KeyPairs()
@@ -113,7 +114,7 @@ struct Rename: Action, ReadsKeys {
                 if name == cluster.lockKey { found.add(taken: name) }
                 names.append(KeyFile.Pair(key: name, value: []))
                 // The value that an earlier step writes is reviewed there.
-                let value = found.written.isBound && !StandIn.isRevision(pair.modRevision) ? pair.value : nil
+                let value = found.written.isBound && !Placeholder.isRevision(pair.modRevision) ? pair.value : nil
                 found.written.add(
                     name, value: value, found: nil, expiry: .init(lease: pair.lease), isShown: false)
                 found.deleted.add(pair.key, found: pair)
@@ -134,7 +135,8 @@ struct Rename: Action, ReadsKeys {
         if let key = seen.taken { throw .taken(KeyText(key), seen.takenCount) }
         if let key = seen.twice { throw .twice(KeyText(key), KeyText(renamed(key))) }
         var outputs = Outputs()
-        (outputs.changed, outputs.renamed) = (seen.count > 0, seen.count)
+        outputs.changed = seen.count > 0
+        outputs.renamed = seen.count
         guard seen.count > 0 else {
             return Prediction(outputs: outputs, notes: ["nothing to rename for \(KeyWords.range(old))"])
         }
@@ -158,14 +160,14 @@ struct Rename: Action, ReadsKeys {
     }
 
     func act(
-        _ seen: Found, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Found, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard !prediction.effects.isEmpty else { return prediction.outputs }
-        var (writer, renamedCount) = (KeyWriter(performer, batch: batch, what: KeyWords.range(old)), Int64(0))
-        if key == nil { performer.beginParts(of: prediction.effects) }
+        var (writer, renamedCount) = (KeyWriter(executor, batch: batch, what: KeyWords.range(old)), Int64(0))
+        if key == nil { executor.beginParts(of: prediction.effects) }
         var pages = RangeReader(old, revision: 0)
-        while let page = try await next(&pages, performer.reader) {
-            var rest = page.filter { isMeant($0.key, performer.reader) }[...]
+        while let page = try await next(&pages, executor.reader) {
+            var rest = page.filter { isMeant($0.key, executor.reader) }[...]
             // With a saved plan, a later write of another client is judged before it is renamed.
             if seen.deleted.isBound, rest.contains(where: { $0.modRevision > seen.newest }) {
                 throw .changedMeanwhile(KeyWords.range(old))
@@ -176,8 +178,8 @@ struct Rename: Action, ReadsKeys {
                 }
                 rest = rest.dropFirst(count)
                 renamedCount += Int64(count)
-                performer.reader.add(["renamed": .integer(Int64(count))])
-                performer.progress(
+                executor.reader.add(["renamed": .integer(Int64(count))])
+                executor.progress(
                     .init(what: "keys", done: min(renamedCount, seen.count), total: seen.count, isBytes: false))
             }
         }

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import ClusterReading
@@ -213,32 +213,32 @@ struct RestoreKeys: Action, ReadsFiles {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<WrittenKeys>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> WrittenKeys {
         let grants = Array(prediction.effects.prefix(seen.missingLeases.count))
         if !grants.isEmpty {
-            try await performer.perform(grants, made: { grants }) { client in
+            try await executor.perform(grants, made: { grants }) { client in
                 try await client.grant(seen.missingLeases.map { ($0.id, $0.timeToLive) })
             }
         }
-        do throws(StepFailure) { return try await seen.writer.act(seen.pairs, prediction, through: performer) } catch {
+        do throws(StepFailure) { return try await seen.writer.act(seen.pairs, prediction, through: executor) } catch {
             guard case .living(let rule) = leaseRule, error.kind == .denied, !seen.pairs.leases.isEmpty else {
                 throw error
             }
-            return try await writeAroundForbiddenLeases(seen, rule, through: performer)
+            return try await writeAroundForbiddenLeases(seen, rule, through: executor)
         }
     }
 
     /// etcd lets a user attach a key to a lease only if that user may write all other keys of the lease. It does not say
     /// which lease it objects to, so the leases are tried in ever smaller groups.
     private func writeAroundForbiddenLeases(
-        _ seen: Observation, _ rule: PairWriter.LivingLeases, through performer: Performer
+        _ seen: Observation, _ rule: PairWriter.LivingLeases, through executor: ChangeExecutor
     ) async throws(StepFailure) -> WrittenKeys {
         func write(_ rule: PairWriter.LivingLeases) async throws(StepFailure) -> PairWriter.Observation {
             var writer = seen.writer
             writer.leases = .living(rule)
-            let rest = try await writer.observe(performer.reader)
-            _ = try await writer.act(rest, writer.predict(rest), through: performer)
+            let rest = try await writer.observe(executor.reader)
+            _ = try await writer.act(rest, writer.predict(rest), through: executor)
             return rest
         }
         let all = Set(seen.pairs.leases.keys)
@@ -259,10 +259,10 @@ struct RestoreKeys: Action, ReadsFiles {
             }
         }
         let reason = "the lease has ended, or has other keys that this user may not write"
-        notes(on: try await write(final).withoutLease, because: reason).forEach(performer.add)
-        performer.skipReadingBack()
+        notes(on: try await write(final).withoutLease, because: reason).forEach(executor.add)
+        executor.skipReadingBack()
         var outputs = WrittenKeys()
-        outputs.written = performer.count(0)
+        outputs.written = executor.count(0)
         outputs.changed = outputs.written != 0
         outputs.unchanged = seen.pairs.summary.equal + seen.pairs.summary.kept
         return outputs

@@ -138,7 +138,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         changes.difference = try await compare(source, at: 0, missing: missing, cluster) { writes in
             changes.add(writes)
             for var write in writes where edits.isKept {
-                if unhashed.contains(write.key) { write.value = StandIn.value }
+                if unhashed.contains(write.key) { write.value = Placeholder.value }
                 edits.add(write.edit)
             }
         }
@@ -153,7 +153,8 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         }
         let leaseNotes = try seen.missingLease.notes(on: difference.withoutLease, of: sourceName)
         var outputs = Outputs()
-        (outputs.written, outputs.deleted) = (difference.writes, difference.surplus)
+        outputs.written = difference.writes
+        outputs.deleted = difference.surplus
         outputs.unchanged = difference.equal
         outputs.changed = difference.writes + difference.surplus > 0
         var prediction = Prediction(
@@ -170,18 +171,18 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     }
 
     func act(
-        _ seen: SyncChanges, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: SyncChanges, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard !prediction.effects.isEmpty else { return prediction.outputs }
-        var (writer, done) = (MirrorWriter(performer, batch: batch, what: KeyWords.range(range)), Int64(0))
+        var (writer, done) = (MirrorWriter(executor, batch: batch, what: KeyWords.range(range)), Int64(0))
         let (revision, total) = (seen.difference.revision, seen.difference.writes + seen.difference.surplus)
         if let writes = seen.writes {
             try await writer.write(writes, as: { $0.map(seen.effect) }, at: revision, &done, of: total)
         } else {
-            performer.beginParts(of: prediction.effects)
+            executor.beginParts(of: prediction.effects)
             // The same changes as in the prediction, because the keys are read at the same revision.
             let again = try await compare(
-                source(performer.reader), at: revision, missing: seen.missingLeases, performer.reader
+                source(executor.reader), at: revision, missing: seen.missingLeases, executor.reader
             ) {
                 part throws(StepFailure) in
                 let effects = { (part: ArraySlice<MirrorWrite>) in
@@ -194,7 +195,8 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
             guard again == seen.difference else { throw .changedMeanwhile(sourceName) }
         }
         var outputs = prediction.outputs
-        (outputs.written, outputs.deleted) = (writer.written, writer.deleted)
+        outputs.written = writer.written
+        outputs.deleted = writer.deleted
         return outputs
     }
 
@@ -226,7 +228,8 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
             source: KeySource(source, below: prefix.bytes),
             target: KeySource(RangeReader(range, revision: revision), of: cluster),
             renaming: MirrorRenaming(from: [], to: []), leavingOut: cluster.lockKey)
-        (comparison.comparable, comparison.changedKeys) = (cluster.comparable, cluster.changedKeys)
+        comparison.comparable = cluster.comparable
+        comparison.changedKeys = cluster.changedKeys
         comparison.leases = CopiedLeases(missing: missing, makesPermanent: missingLease == .permanent)
         comparison.secretKeys = keys?.hiddenKeys ?? []
         if cluster.isRecorded, let secrets = keys?.secretKeys, !secrets.isEmpty {

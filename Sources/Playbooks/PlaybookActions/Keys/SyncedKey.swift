@@ -14,7 +14,7 @@ struct SyncedKey: ArgumentSet {
         let content: KeyContent
         var isFromFile = false
 
-        var bytes: [UInt8] { content.bytesOrStandIn }
+        var bytes: [UInt8] { content.bytesOrPlaceholder }
         /// Whether a plan without the cluster does not read it.
         var isSecret: Bool { isFromFile || content.hasSecret }
         var isHidden: Bool { isSecret || content.isTemplate }
@@ -28,7 +28,7 @@ struct SyncedKey: ArgumentSet {
             guard let path = node["file"] else { return KeyContent.read(node, by: reader).map { Content(content: $0) } }
             if reader.pass == .bind, !reader.scope.readsSecretFiles {
                 return String.read(path, by: reader).map { _ in
-                    Content(content: KeyContent(StandIn.value), isFromFile: true)
+                    Content(content: KeyContent(Placeholder.value), isFromFile: true)
                 }
             }
             guard let content = KeyContent.read(node, by: reader) else { return nil }

@@ -7,7 +7,7 @@ import PlaybookLanguage
 import PlaybookRecord
 
 /// `txn`: compares, then reads, writes and deletes, all at one revision.
-struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
+struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsPlaceholders {
     static let name = "txn"
     static let presentation = ActionPresentation(
         traits: [.listsResponses], verboseOutputs: ["revision"])
@@ -63,7 +63,7 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
     ]
     static let traits: Set<ActionTrait> = [.canDestroy, .seesLock, .writesGivenValues, .comparesMembers]
     static let isIdempotent = false
-    static let standIns = Put.standIns
+    static let placeholders = Put.placeholders
 
     @ArgumentGroup var fields: TransactionFields
 
@@ -176,19 +176,19 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsStandIns {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard !prediction.effects.isEmpty else { return prediction.outputs }
         let txn = fields.txn
-        let response = try await performer.perform(
+        let response = try await executor.perform(
             prediction.effects, seen: seen.revision, made: { Self.made(txn.steps($0), prediction.effects) }
         ) { client in
-            try await client.txn(txn, performer.reader.live.options(for: txn.ranges)) {
-                try await observe(performer.reader).steps == seen.steps
+            try await client.txn(txn, executor.reader.live.options(for: txn.ranges)) {
+                try await observe(executor.reader).steps == seen.steps
             }
         }
         let steps = txn.steps(response)
-        if steps.map(\.path) != seen.steps.map(\.path) { performer.note(Self.otherBranch) }
+        if steps.map(\.path) != seen.steps.map(\.path) { executor.note(Self.otherBranch) }
         var outputs = prediction.outputs
         outputs.succeeded = response.succeeded
         outputs.revision = response.header.revision
@@ -391,7 +391,7 @@ struct ComparisonFields: ArgumentSet {
     /// The comparison for the client; nil before binding.
     var compare: Compare? {
         if let value, let (relation, content) = value.relation {
-            return compare(relation, .value(content.bytesOrStandIn))
+            return compare(relation, .value(content.bytesOrPlaceholder))
         }
         if let version, let (relation, number) = version.relation { return compare(relation, .version(number)) }
         if let createRevision, let (relation, number) = createRevision.relation {
@@ -467,9 +467,14 @@ struct OperationOutcome: OutputRecord {
 
     init(_ step: TransactionStep) {
         path = step.path
-        (operation, count, keys, values) = (step.operation.word, 0, [], [])
+        operation = step.operation.word
+        count = 0
+        keys = []
+        values = []
         switch step.operation {
-        case .put(let request): (count, keys) = (1, [KeyText(request.key).description])
+        case .put(let request):
+            count = 1
+            keys = [KeyText(request.key).description]
         case .get(let request):
             guard case .read(let pairs, let total) = step.answer else { return }
             count = total

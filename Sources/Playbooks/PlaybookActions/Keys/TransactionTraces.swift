@@ -28,7 +28,8 @@ enum TransactionTrace: Hashable {
             }
         case .delete(let request):
             var look = GetRequest(request.range)
-            (look.countOnly, look.revision) = (true, seen)
+            look.countOnly = true
+            look.revision = seen
             if try await cluster.getIfKept(look)?.count == 0 {
                 look.revision = 0
                 self = try await cluster.get(look).count == 0 ? .nothing : .rewritten

@@ -102,9 +102,9 @@ struct Watch: Action {
     }
 
     func act(
-        _ revision: Int64, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ revision: Int64, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
-        let event = try await performer.reader.firstEvent(of: request(behind: revision), what: words, where: fits)
+        let event = try await executor.reader.firstEvent(of: request(behind: revision), what: words, where: fits)
         var outputs = Outputs()
         outputs.revision = event.keyValue.modRevision
         outputs.event = event.kind.action?.rawValue

@@ -77,15 +77,15 @@ struct LeaseGrant: Action {
     }
 
     func act(
-        _ left: Int64?, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ left: Int64?, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
         // With an id chosen here, the lease can be looked up if the response is lost.
         let own = id ?? LeaseID(Int64.random(in: 1 ... .max))
         let known = Effect(effect.id, .lease(own.text), before: effect.before, after: effect.after)
-        let granted = try await performer.perform(known) { client in
+        let granted = try await executor.perform(known) { client in
             do { return try await client.grant(own, seconds: seconds) } catch let error as EtcdError {
-                throw await error.settled { try await !performer.reader.hasLease(own.id) }
+                throw await error.settled { try await !executor.reader.hasLease(own.id) }
             }
         }
         var outputs = prediction.outputs

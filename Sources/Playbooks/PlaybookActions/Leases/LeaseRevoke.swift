@@ -52,7 +52,7 @@ struct LeaseRevoke: Action {
         guard let keys else { return Prediction(outputs: outputs, notes: ["the lease does not exist"]) }
         if let maxKeys, keys.count > maxKeys { throw .tooManyKeys(id, keys.count, maxKeys) }
         // The revisions of the keys are not read, so a saved plan always compares them with the history.
-        let contents = Effect.Contents(oldRevision: StandIn.revision)
+        let contents = Effect.Contents(oldRevision: Placeholder.revision)
         let deletions = keys.map {
             Effect("key:\(KeyText($0))", .key(KeyText($0)), before: "a key of the lease", contents: contents)
         }
@@ -62,13 +62,13 @@ struct LeaseRevoke: Action {
     }
 
     func act(
-        _ keys: [[UInt8]]?, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ keys: [[UInt8]]?, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard !prediction.effects.isEmpty else { return prediction.outputs }
         // Revoking a lease cannot compare its keys, so they are read as late as possible.
-        guard try await observe(performer.reader) == keys else { throw .changedMeanwhile("lease \(id.text)") }
+        guard try await observe(executor.reader) == keys else { throw .changedMeanwhile("lease \(id.text)") }
         let effects = prediction.effects
-        _ = try await performer.perform(effects, made: { (_: ResponseHeader) in effects }) { client in
+        _ = try await executor.perform(effects, made: { (_: ResponseHeader) in effects }) { client in
             try await client.revoke(id)
         }
         return prediction.outputs

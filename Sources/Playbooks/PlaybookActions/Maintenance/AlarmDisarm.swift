@@ -131,14 +131,14 @@ struct AlarmDisarm: Action {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         for effect in prediction.effects {
             guard case .alarm(let name, let member) = effect.change, let id = MemberID.parse(member.id) else {
                 continue
             }
             let kind: Alarm.Kind = name == "NOSPACE" ? .noSpace : .corrupt
-            _ = try await performer.perform(effect) { client in try await client.disarm(kind, member: id) }
+            _ = try await executor.perform(effect) { client in try await client.disarm(kind, member: id) }
         }
         return prediction.outputs
     }

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import ClusterReading
@@ -76,8 +76,8 @@ struct NewBackupArguments: ArgumentSet {
         BackupEncoding(compresses: compress, recipients: encryptFor.compactMap { AgeRecipient($0) })
     }
 
-    func places(for address: BackupAddress, _ cluster: ClusterReader) async throws(StepFailure) -> Places {
-        try await StoreSettings.places(s3, for: address, cluster)
+    func stores(for address: BackupAddress, _ cluster: ClusterReader) async throws(StepFailure) -> BackupStores {
+        try await StoreSettings.stores(s3, for: address, cluster)
     }
 }
 
@@ -127,12 +127,12 @@ struct OldBackupArguments: ArgumentSet {
     }
 
     private func reader(of name: String, _ cluster: ClusterReader) async throws(StepFailure) -> BackupReader {
-        let places = try await StoreSettings.places(s3, for: BackupAddress(name), cluster)
-        guard let decryptWith else { return BackupReader(places) }
+        let stores = try await StoreSettings.stores(s3, for: BackupAddress(name), cluster)
+        guard let decryptWith else { return BackupReader(stores) }
         let keys = try await cluster.secret(decryptWith).reveal()
         let path: String? = if case .file(let path) = decryptWith { path } else { nil }
         do throws(BackupProblem) {
-            return try BackupReader(places, keyFile: keys, name: "\(decryptWith)", path: path)
+            return try BackupReader(stores, keyFile: keys, name: "\(decryptWith)", path: path)
         } catch { throw StepFailure(error) }
     }
 

@@ -25,7 +25,7 @@ struct BusyDatabase {
 
     /// Waits until these members have finished their present compaction, and makes them count the freed space.
     func finishCompaction(on members: [MemberView], seen: [UInt64: DatabaseWork]) async throws(StepFailure) {
-        let end = ContinuousClock.now + patience
+        let end = ContinuousClock.now + timeout
         var busy = members
         while !busy.isEmpty {
             let names = HumanValue.list(busy.map(\.shortName))
@@ -49,7 +49,7 @@ struct BusyDatabase {
     func waitForSnapshot(of member: MemberView) async throws(StepFailure) -> Bool {
         guard var receiver = await snapshotReceiver(of: member) else { return false }
         let start = ContinuousClock.now
-        let end = start + patience
+        let end = start + timeout
         var nextAlarmCheck = start + Self.urgentLimit
         var isUrgent = false
         var isUnread = false
@@ -107,7 +107,7 @@ struct BusyDatabase {
     }
 
     /// A wait takes at most half of the time that the work does not need.
-    private var patience: Duration {
+    private var timeout: Duration {
         guard let left = [cluster.timeLeft, cluster.runTimeLeft].compactMap(\.self).min() else { return limit.duration }
         return min(limit.duration, (left - reserved) / 2)
     }

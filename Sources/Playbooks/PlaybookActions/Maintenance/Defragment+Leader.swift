@@ -49,36 +49,36 @@ extension Defragment {
     /// - Parameter done: the members that this step has defragmented.
     /// - Returns: whether another member leads now.
     func moveLeader(
-        from leader: MemberView, after done: [MemberView], _ performer: Performer
+        from leader: MemberView, after done: [MemberView], _ executor: ChangeExecutor
     ) async throws(StepFailure) -> Bool {
-        let view = try await performer.reader.viewOfVoters(blocking: leader.hexID)
+        let view = try await executor.reader.viewOfVoters(blocking: leader.hexID)
         let effect = try transfer(from: leader, view)
         // The leases are read again, because any of them can be newer than the plan.
-        let leases = await LeaseSurvey(performer.reader)
+        let leases = await LeaseSurvey(executor.reader)
         let danger = leases.danger(within: memberTimeout)
         let handover = LeaderHandover(
             order: order, hasSuccessor: effect != nil, areLinksSound: Self.areLinksSound(in: view), danger: danger,
             leasesOutlastBlock: await Self.outlast(
-                leases, blockOf: view.member(leader.id) ?? leader, after: done, performer))
+                leases, blockOf: view.member(leader.id) ?? leader, after: done, executor))
         guard let handover, let effect, case .leader(let target) = effect.change else {
-            if let danger { performer.reader.warn(stays(leader, despite: danger, hasSuccessor: effect != nil)) }
-            if let effect, order != .keepLeader { performer.withdraw(effect) }
+            if let danger { executor.reader.warn(stays(leader, despite: danger, hasSuccessor: effect != nil)) }
+            if let effect, order != .keepLeader { executor.withdraw(effect) }
             return false
         }
-        if let note = explanation(of: handover, by: leader) { performer.note(note) }
-        try await MoveLeader.move(to: target, effect, from: view, performer)
-        if let note = Self.restartOfLongLeases(leases) { performer.add(note) }
+        if let note = explanation(of: handover, by: leader) { executor.note(note) }
+        try await MoveLeader.move(to: target, effect, from: view, executor)
+        if let note = Self.restartOfLongLeases(leases) { executor.add(note) }
         return true
     }
 
     private static func outlast(
-        _ leases: LeaseSurvey, blockOf leader: MemberView, after done: [MemberView], _ performer: Performer
+        _ leases: LeaseSurvey, blockOf leader: MemberView, after done: [MemberView], _ executor: ChangeExecutor
     ) async -> Bool {
         let estimated = seconds(for: leader)
-        let measured = measuredBlock(estimatedAt: estimated, after: done, performer)
+        let measured = measuredBlock(estimatedAt: estimated, after: done, executor)
         guard leases.outlastBlock(measured: measured, estimated: estimated) else { return false }
         // Behind an open snapshot, the block can take any time.
-        return await performer.reader.work(of: leader)?.sendsSnapshot == false
+        return await executor.reader.work(of: leader)?.sendsSnapshot == false
     }
 
     private static func areLinksSound(in view: ClusterView) -> Bool {
@@ -87,13 +87,13 @@ extension Defragment {
     }
 
     /// The seconds of the run's longest block so far, scaled up if the leader has more data; nil if there was no block.
-    private static func measuredBlock(estimatedAt own: Double, after done: [MemberView], _ performer: Performer)
+    private static func measuredBlock(estimatedAt own: Double, after done: [MemberView], _ executor: ChangeExecutor)
         -> Double?
     {
         var blocks = done.map {
-            (estimate: seconds(for: $0), time: performer.duration(of: effectID(of: $0)) / .seconds(1))
+            (estimate: seconds(for: $0), time: executor.duration(of: effectID(of: $0)) / .seconds(1))
         }
-        for effect in performer.reader.stepsSoFar.flatMap(\.effects) where effect.outcome == .done {
+        for effect in executor.reader.stepsSoFar.flatMap(\.effects) where effect.outcome == .done {
             guard case .defragment(_, let estimate?, _) = effect.change, let time = effect.time?.seconds else {
                 continue
             }

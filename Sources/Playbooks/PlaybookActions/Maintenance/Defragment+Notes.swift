@@ -123,10 +123,10 @@ extension Defragment {
     }
 
     /// The warning of a run that a block may have restarted them.
-    static func warnOfLongBlock(of member: MemberView, _ performer: Performer) async {
-        let blocked = performer.duration(of: effectID(of: member)) / .seconds(1)
-        guard blocked > renewDeadline, await performer.reader.isKnownToServeKubernetes() else { return }
-        performer.reader.warn(
+    static func warnOfLongBlock(of member: MemberView, _ executor: ChangeExecutor) async {
+        let blocked = executor.duration(of: effectID(of: member)) / .seconds(1)
+        guard blocked > renewDeadline, await executor.reader.isKnownToServeKubernetes() else { return }
+        executor.reader.warn(
             "\(member.reference) was blocked for \(HumanValue.duration(blocked)). \(controllersRestart)")
     }
 

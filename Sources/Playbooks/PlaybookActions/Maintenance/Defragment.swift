@@ -162,7 +162,8 @@ struct Defragment: Action {
         }
         let isPlain = !hasThreshold && `where` == nil && !view.hasAlarm(.noSpace)
         let history = isPlain && !Self.runCompacts(cluster) ? await cluster.history(in: view) : nil
-        (seen.compacted, seen.isForPlan) = (history?.compacted, cluster.isPlanning)
+        seen.compacted = history?.compacted
+        seen.isForPlan = cluster.isPlanning
         try view.expectInReach(try view.members(members).filter { !$0.isLearner })
         for member in try view.members(members) {
             // Sizes do not show whether a value was freed: a small secret stays in a free page of the file.
@@ -172,7 +173,7 @@ struct Defragment: Action {
             seen.skipsSmallGains = seen.skipsSmallGains || hasFreedNothing
             // Releases differ in which of the small gains they skip, so a saved plan decides.
             let maySkip = isPlain && (cluster.isInSavedPlan(effect(on: member)).map { !$0 } ?? hasFreedNothing)
-            let reason = try reasonToLeave(member, view, cluster) ?? (maySkip ? smallGain(member, view) : nil)
+            let reason = try skipReason(member, view, cluster) ?? (maySkip ? smallGain(member, view) : nil)
             if reason != nil, work[member.id]?.compaction != nil, mayQualifyAfterCompaction(member, view, cluster) {
                 seen.compacting.insert(member.id)
             }
@@ -261,41 +262,41 @@ struct Defragment: Action {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         var rest = seen.targets
         var done: [DefragmentedMember] = []
-        var leadership = performer.reader.leadership
-        var view = try await performer.reader.view()
+        var leadership = executor.reader.leadership
+        var view = try await executor.reader.view()
         while !rest.isEmpty {
-            if try await performer.reader.rest(for: self.rest) { view = try await performer.reader.view() }
+            if try await executor.reader.rest(for: self.rest) { view = try await executor.reader.view() }
             leadership.see(view, at: .now)
-            let busy = busyDatabase(performer.reader, before: rest)
+            let busy = busyDatabase(executor.reader, before: rest)
             let next = rest.remove(at: indexOfNext(rest, leader: view.leader))
-            performer.progress(
+            executor.progress(
                 .init(
                     what: "member", done: Int64(done.count), total: Int64(seen.targets.count),
                     isBytes: false))
             if try await busy.waitForSnapshot(of: view.member(next.id) ?? next) {
-                view = try await performer.reader.view()
+                view = try await executor.reader.view()
             }
             let finished = seen.targets.filter { target in done.contains { $0.id == target.hexID } }
-            if next.id == view.leader?.id, try await moveLeader(from: next, after: finished, performer) {
-                view = try await performer.reader.view()
+            if next.id == view.leader?.id, try await moveLeader(from: next, after: finished, executor) {
+                view = try await executor.reader.view()
                 leadership.see(view, at: .now)
             }
-            let result = try await defragment(next, view, performer)
+            let result = try await defragment(next, view, executor)
             done.append(result)
-            result.add(to: performer.reader)
-            await Self.warnOfLongBlock(of: next, performer)
+            result.add(to: executor.reader)
+            await Self.warnOfLongBlock(of: next, executor)
             if let compacted = seen.compacted {
-                await performer.reader.defragmentationCache?.add(next, of: view, compactedTo: compacted)
+                await executor.reader.defragmentationCache?.add(next, of: view, compactedTo: compacted)
             }
             var gate = (settle ?? Settle()).check
             // The stable leader protects the next member.
-            if settle == nil, rest.isEmpty, !performer.reader.hasLaterWorkOnMembers { gate.leaderStable = .zero }
-            view = try await gate.pass(after: next, before: view, &leadership, performer.reader)
-            performer.reader.beginRest()
+            if settle == nil, rest.isEmpty, !executor.reader.hasLaterWorkOnMembers { gate.leaderStable = .zero }
+            view = try await gate.pass(after: next, before: view, &leadership, executor.reader)
+            executor.reader.beginRest()
         }
         var outputs = Outputs()
         outputs.members = done
@@ -307,7 +308,7 @@ struct Defragment: Action {
 
     private var takesAll: Bool { if case .all = members { true } else { false } }
 
-    private func reasonToLeave(
+    private func skipReason(
         _ member: MemberView, _ view: ClusterView, _ cluster: ClusterReader
     ) throws(StepFailure) -> String? {
         if DefragmentOutcome.wasMade(Self.effectID(of: member), member, cluster) {
@@ -363,7 +364,7 @@ struct Defragment: Action {
         guard !DefragmentOutcome.wasMade(Self.effectID(of: member), member, cluster) else { return false }
         var emptied = member
         emptied.status?.dbSizeInUse = 0
-        do { return try reasonToLeave(emptied, view, cluster) == nil } catch { return false }
+        do { return try skipReason(emptied, view, cluster) == nil } catch { return false }
     }
 
     private func passesGuards(_ member: MemberView, _ view: ClusterView) -> Bool {
@@ -450,22 +451,22 @@ struct Defragment: Action {
     }
 
     private func defragment(
-        _ member: MemberView, _ view: ClusterView, _ performer: Performer
+        _ member: MemberView, _ view: ClusterView, _ executor: ChangeExecutor
     ) async throws(StepFailure) -> DefragmentedMember {
         guard let now = view.member(member.id), let endpoint = now.endpoint else { throw Self.notReached(member) }
         // A load balancer or a moved URL must not send the call to another member.
-        _ = try await performer.reader.status(of: now)
+        _ = try await executor.reader.status(of: now)
         // The guards check every member before the call, and do not block any.
-        try await performer.perform(effect(on: now)) { client in
+        try await executor.perform(effect(on: now)) { client in
             do { try await client.defragment(endpoint, options: .timeout(memberTimeout.duration)) } catch {
                 if let failure = Self.failure(of: now, error) { throw failure }
                 guard (error as? EtcdError)?.code == .deadlineExceeded else { throw error }
                 let outcome = DefragmentOutcome(member: now, limit: memberTimeout.duration)
-                guard await outcome.isDone(performer.reader) else { throw error }
+                guard await outcome.isDone(executor.reader) else { throw error }
             }
         }
-        let blocked = performer.duration(of: Self.effectID(of: now))
-        let after = try await performer.reader.status(of: now)
+        let blocked = executor.duration(of: Self.effectID(of: now))
+        let after = try await executor.reader.status(of: now)
         return DefragmentedMember(now, wasLeader: view.leader?.id == member.id, sizeAfter: after.dbSize, blocked)
     }
 

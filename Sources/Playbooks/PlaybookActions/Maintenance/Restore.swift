@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterReading
 import EtcdSnapshot
@@ -75,7 +75,7 @@ struct Restore: Action, ReadsFiles {
             + "higher than any that clients have seen. It is the default if the new cluster has one member. Otherwise "
             + "the default is 1000000000, or a request for a token that carries the new revision. 0 keeps the revision.",
         in: 0...1_000_000_000_000_000)
-    var bumpRevision: RevisionRise?
+    var bumpRevision: RevisionBump?
     @Argument("Accept a file whose checksum is missing or wrong.") var skipHashCheck = false
     @Argument("Disable authentication in the new cluster, for example if the password of root is lost.")
     var withoutAuth = false
@@ -115,9 +115,14 @@ struct Restore: Action, ReadsFiles {
 
     private var request: RestoreRequest {
         var request = RestoreRequest()
-        (request.initialCluster, request.token, request.name) = (initialCluster, initialClusterToken, name)
-        (request.data, request.wal, request.rise) = (dataDir, walDir, bumpRevision?.rise)
-        (request.options.skipsHashCheck, request.options.disablesAuthentication) = (skipHashCheck, withoutAuth)
+        request.initialCluster = initialCluster
+        request.token = initialClusterToken
+        request.name = name
+        request.data = dataDir
+        request.wal = walDir
+        request.bump = bumpRevision?.bump
+        request.options.skipsHashCheck = skipHashCheck
+        request.options.disablesAuthentication = withoutAuth
         return request
     }
 
@@ -160,15 +165,15 @@ struct Restore: Action, ReadsFiles {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first else { return prediction.outputs }
         var outputs = prediction.outputs
-        let restored = try await performer.perform(effect) { _ in
+        let restored = try await executor.perform(effect) { _ in
             try await StepFailure.wrapping { () async throws(BackupProblem) in try await seen.snapshot.restore(request)
             }
         }
-        for note in restored.notes { performer.add(note == restored.revisionWarning ? .warning(note) : StepNote(note)) }
+        for note in restored.notes { executor.add(note == restored.revisionWarning ? .warning(note) : StepNote(note)) }
         outputs.keys = Int64(restored.summary.keys)
         outputs.revision = restored.revision
         outputs.cluster = String(restored.cluster.id, radix: 16)
@@ -193,17 +198,17 @@ struct Restore: Action, ReadsFiles {
 }
 
 /// `bump-revision`: a number, or `auto`.
-struct RevisionRise: ArgumentValue {
-    let rise: RestoreRequest.Rise
+struct RevisionBump: ArgumentValue {
+    let bump: RestoreRequest.Bump
 
     static let shape = ArgumentShape.either([.choice(["auto"]), .scalar(.integer)])
-    static let placeholder = RevisionRise(rise: .automatic)
-    static let absent: RevisionRise? = nil
+    static let placeholder = RevisionBump(bump: .automatic)
+    static let absent: RevisionBump? = nil
 
-    var printed: Value { if case .by(let number) = rise { .integer(number) } else { .string("auto") } }
+    var printed: Value { if case .by(let number) = bump { .integer(number) } else { .string("auto") } }
 
-    static func read(_ node: Node, by reader: ArgumentReader) -> RevisionRise? {
-        if node.scalar?.text == "auto" { return RevisionRise(rise: .automatic) }
-        return Int64.read(node, by: reader).map { RevisionRise(rise: .by($0)) }
+    static func read(_ node: Node, by reader: ArgumentReader) -> RevisionBump? {
+        if node.scalar?.text == "auto" { return RevisionBump(bump: .automatic) }
+        return Int64.read(node, by: reader).map { RevisionBump(bump: .by($0)) }
     }
 }

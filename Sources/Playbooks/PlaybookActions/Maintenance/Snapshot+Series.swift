@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterObservation
 import ClusterReading
 import EtcdSnapshot
@@ -24,7 +24,7 @@ extension Snapshot {
     ///
     /// - Parameter isShort: whether the disk may lack room.
     func readSeries(
-        _ view: ClusterView, _ keys: Int64?, isShort: Bool = false, _ places: Places, _ cluster: ClusterReader
+        _ view: ClusterView, _ keys: Int64?, isShort: Bool = false, _ stores: BackupStores, _ cluster: ClusterReader
     ) async -> SeriesReading {
         let notes = view.notes(revision: view.members.compactMap { $0.status?.revision }.max() ?? 0, keys: keys)
         var keepingAll = Retention(newest: .max)
@@ -41,7 +41,7 @@ extension Snapshot {
         let earlier: EarlierBackups
         do throws(BackupProblem) {
             (earlier, reading.encrypted) = try await Self.read(until: deadline) { () async throws(BackupProblem) in
-                let earlier = try await EarlierBackups(series, of: notes, places)
+                let earlier = try await EarlierBackups(series, of: notes, stores)
                 return (earlier, format.encryptFor.isEmpty ? await earlier.newestIfEncrypted() : nil)
             }
         } catch {
@@ -76,7 +76,7 @@ extension Snapshot {
         guard let series = BackupSeries(address) else { return nil }
         let deadline = cluster.timeLeft.map { ContinuousClock.now + $0 / 2 }
         return try? await Self.read(until: deadline) { () async throws(BackupProblem) in
-            var earlier = try await EarlierBackups(series, of: seen.notes, seen.places)
+            var earlier = try await EarlierBackups(series, of: seen.notes, seen.stores)
             try await earlier.readAll()
             return earlier.foreign
         }

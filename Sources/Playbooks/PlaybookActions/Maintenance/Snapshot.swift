@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import ClusterReading
@@ -134,7 +134,7 @@ struct Snapshot: Action {
         var saved: SavedSnapshot?
         /// What the new backup says about itself.
         var notes: BackupNotes
-        var places: Places
+        var stores: BackupStores
 
         /// The size of the database.
         var size: ByteSize { ByteSize(sources[0].status?.dbSize ?? 0) }
@@ -155,35 +155,36 @@ struct Snapshot: Action {
             throw StepFailure(
                 .refused, "cannot reach \(source.reference) at any of its client URLs: \(source.healthProblem)")
         }
-        let places = try await format.places(for: address, cluster)
-        let saved = await savedBefore(cluster, places)
+        let stores = try await format.stores(for: address, cluster)
+        let saved = await savedBefore(cluster, stores)
         do throws(BackupProblem) {
-            if saved == nil { try await places.check(address, replacing: replaces(cluster)) }
+            if saved == nil { try await stores.check(address, replacing: replaces(cluster)) }
         } catch {
-            throw error.isTemporary ? StepFailure(error) : await ifNameIsTaken(StepFailure(error), places, cluster)
+            throw error.isTemporary ? StepFailure(error) : await ifNameIsTaken(StepFailure(error), stores, cluster)
         }
         let keys = await permanentKeys(in: view, cluster)
-        let free = await freeBytes(places)
-        let series = await readSeries(view, keys, isShort: free ?? .max < mostBytes(from: source), places, cluster)
+        let free = await freeBytes(stores)
+        let series = await readSeries(view, keys, isShort: free ?? .max < mostBytes(from: source), stores, cluster)
         if saved == nil { try expectEncryption(after: series.encrypted) }
         return Observation(
             sources: sources, policy: series.policy, freeBytes: free, saved: saved,
-            notes: view.notes(revision: source.status?.revision ?? 0, keys: keys), places: places)
+            notes: view.notes(revision: source.status?.revision ?? 0, keys: keys), stores: stores)
     }
 
     /// Explains a failure by a file that was there first, if there is one.
-    private func ifNameIsTaken(_ failure: StepFailure, _ places: Places, _ cluster: ClusterReader) async -> StepFailure
+    private func ifNameIsTaken(_ failure: StepFailure, _ stores: BackupStores, _ cluster: ClusterReader) async
+        -> StepFailure
     {
-        guard !replaces(cluster), (try? await places.facts(of: address)) != nil else { return failure }
+        guard !replaces(cluster), (try? await stores.facts(of: address)) != nil else { return failure }
         if to.contains(cluster.stamp) { cluster.noteTakenStamp() }
         return failure.explained(
             by: Remedy(help: "choose another name", override: .init("overwrite", to: "replace that file")))
     }
 
     /// The free space, with that of the partial files of killed runs, which the download deletes first; nil if unknown.
-    func freeBytes(_ places: Places) async -> Int64? {
-        guard let free = await places.room(for: address) else { return nil }
-        return free + (await BackupSeries(address)?.sweepable(places) ?? 0)
+    func freeBytes(_ stores: BackupStores) async -> Int64? {
+        guard let free = await stores.room(for: address) else { return nil }
+        return free + (await BackupSeries(address)?.sweepable(stores) ?? 0)
     }
 
     private func mostBytes(from source: MemberView) -> Int64 {
@@ -225,9 +226,9 @@ struct Snapshot: Action {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
-        let job = SnapshotJob(self, seen, performer)
+        let job = SnapshotJob(self, seen, executor)
         var loop = RetentionLoop(seen.policy, job)
         do throws(StepFailure) {
             try await loop.run(saving: seen.saved == nil ? (mostBytes(from: seen.sources[0]), format.compress) : nil)
@@ -239,14 +240,14 @@ struct Snapshot: Action {
             }
             if failure.isFull {
                 var policy = loop.policy
-                if let foreign = await foreignBackups(seen, performer.reader) { policy.inventory.foreign = foreign }
+                if let foreign = await foreignBackups(seen, executor.reader) { policy.inventory.foreign = foreign }
                 throw failure.lackingRoom(beside: policy)
             }
-            throw job.result == nil && seen.saved == nil ? await explained(failure, seen, performer.reader) : failure
+            throw job.result == nil && seen.saved == nil ? await explained(failure, seen, executor.reader) : failure
         }
         // The policy can spare a backup after all, if a marker cannot be written or another backup has gone for room.
         for effect in prediction.effects where effect.id != Self.effectID && !job.tried.contains(effect.id) {
-            performer.withdraw(effect)
+            executor.withdraw(effect)
         }
         var outputs = prediction.outputs
         if let (source, saved) = job.result {
@@ -257,7 +258,7 @@ struct Snapshot: Action {
     }
 
     private func explained(_ failure: StepFailure, _ seen: Observation, _ cluster: ClusterReader) async -> StepFailure {
-        if failure.kind == .file { return await ifNameIsTaken(failure, seen.places, cluster) }
+        if failure.kind == .file { return await ifNameIsTaken(failure, seen.stores, cluster) }
         let isServing = seen.sources.contains(where: \.isServing)
         return failure.code == .deadlineExceeded && !isServing ? .passwordNeedsQuorum(failure) : failure
     }
@@ -268,11 +269,11 @@ struct Snapshot: Action {
 
     /// A saved file is not saved again, but surplus old files are still deleted.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
-        let places = try await format.places(for: address, cluster)
-        guard let saved = await savedBefore(cluster, places) else { return .lookAgain }
+        let stores = try await format.stores(for: address, cluster)
+        guard let saved = await savedBefore(cluster, stores) else { return .lookAgain }
         let view = try await cluster.view()
         let keys = await permanentKeys(in: view, cluster)
-        guard await readSeries(view, keys, places, cluster).policy.isDone else { return .lookAgain }
+        guard await readSeries(view, keys, stores, cluster).policy.isDone else { return .lookAgain }
         var outputs: [String: Value] = ["bytes": .size(ByteSize(saved.bytes))]
         if let digest = saved.digest { outputs["sha256"] = .string(digest) }
         let seen = earlier.first { $0.outcomes[Self.effectID] != nil }?.intent.seen
@@ -282,14 +283,14 @@ struct Snapshot: Action {
 
     /// The file that was saved before the run was interrupted; nil if there is none. It was created only after its
     /// verification and did not exist before, but the digest of a plain file must still match.
-    private func savedBefore(_ cluster: ClusterReader, _ places: Places) async -> SavedSnapshot? {
+    private func savedBefore(_ cluster: ClusterReader, _ stores: BackupStores) async -> SavedSnapshot? {
         // A leading snapshot is also taken if the journal cannot be written. Then only the stamp shows whose file it is.
         let isOwn = cluster.wasBegun(Self.effectID) || cluster.isBeyondJournal && to.contains(cluster.stamp)
         guard !overwrite, isOwn else { return nil }
-        if let path = places.path(of: address), !format.compress, format.encryptFor.isEmpty {
+        if let path = stores.path(of: address), !format.compress, format.encryptFor.isEmpty {
             return await FileThread.shared.run { try? SavedSnapshot(path: path) }
         }
-        return (try? await places.facts(of: address)).map { SavedSnapshot(bytes: $0.bytes, digest: nil) }
+        return (try? await stores.facts(of: address)).map { SavedSnapshot(bytes: $0.bytes, digest: nil) }
     }
 }
 

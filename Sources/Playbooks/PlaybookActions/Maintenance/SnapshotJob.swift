@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import ClusterReading
@@ -10,45 +10,45 @@ import PlaybookRecord
 final class SnapshotJob: BackupJob {
     private let step: Snapshot
     private let seen: Snapshot.Observation
-    private let performer: Performer
+    private let executor: ChangeExecutor
     /// The new file, and the member that has sent it.
     private(set) var result: (source: MemberView, file: SavedSnapshot)?
     /// The IDs of the deletions that it has tried.
     private(set) var tried: Set<String> = []
 
-    init(_ step: Snapshot, _ seen: Snapshot.Observation, _ performer: Performer) {
+    init(_ step: Snapshot, _ seen: Snapshot.Observation, _ executor: ChangeExecutor) {
         self.step = step
         self.seen = seen
-        self.performer = performer
+        self.executor = executor
     }
 
-    func freeBytes() async -> Int64? { await step.freeBytes(seen.places) }
+    func freeBytes() async -> Int64? { await step.freeBytes(seen.stores) }
 
     func countKeys() async -> Int64? {
-        guard let view = try? await performer.reader.view() else { return nil }
-        return await step.permanentKeys(in: view, performer.reader)
+        guard let view = try? await executor.reader.view() else { return nil }
+        return await step.permanentKeys(in: view, executor.reader)
     }
 
     /// Receives the snapshot from the first member that sends it.
     func save(keys: Int64?) async throws(StepFailure) {
         let isOfSeries = BackupSeries(step.address) != nil
         var encoding = step.format.encoding
-        encoding.appendsNotes = isOfSeries && seen.places.path(of: step.address) != nil
-        let replaces = step.replaces(performer.reader)
+        encoding.appendsNotes = isOfSeries && seen.stores.path(of: step.address) != nil
+        let replaces = step.replaces(executor.reader)
         let revision = seen.sources.compactMap { $0.status?.revision }.min() ?? 0
-        result = try await performer.perform(step.saving(seen), seen: revision) { _ in
-            try await SnapshotSources.askingEach(seen.sources, performer.note) { source, endpoint in
+        result = try await executor.perform(step.saving(seen), seen: revision) { _ in
+            try await SnapshotSources.askingEach(seen.sources, executor.note) { source, endpoint in
                 var notes = seen.notes
                 notes.permanentKeys = keys
                 if isOfSeries { notes.requested = Timestamp.now().milliseconds }
                 let download = SnapshotDownload(
-                    to: step.address, in: seen.places, replaces: replaces, as: encoding, notes: notes)
+                    to: step.address, in: seen.stores, replaces: replaces, as: encoding, notes: notes)
                 let file = try await download.run(
-                    performer.reader.live, endpoint, source: "\(source.reference)", performer.progress)
+                    executor.reader.live, endpoint, source: "\(source.reference)", executor.progress)
                 return (source, file)
             }
         }
-        if let (source, _) = result { step.reportSide(of: source, performer.reader) }
+        if let (source, _) = result { step.reportSide(of: source, executor.reader) }
     }
 
     /// A file that cannot be deleted does not fail the step, unless the whole place is at fault.
@@ -60,8 +60,8 @@ final class SnapshotJob: BackupJob {
             for backup in batch where gone.contains(backup.address) { done(backup, nil) }
             for backup in batch where !gone.contains(backup.address) {
                 do throws(StepFailure) {
-                    try await performer.perform(Effect(deleting: backup)) { _ in
-                        do throws(BackupProblem) { try await seen.places.delete(backup.address) } catch {
+                    try await executor.perform(Effect(deleting: backup)) { _ in
+                        do throws(BackupProblem) { try await seen.stores.delete(backup.address) } catch {
                             throw StepFailure(error)
                         }
                     }
@@ -80,8 +80,8 @@ final class SnapshotJob: BackupJob {
         let made = { (gone: Set<BackupAddress>) in
             backups.filter { gone.contains($0.address) }.map(Effect.init(deleting:))
         }
-        return try await performer.perform(backups.map(Effect.init(deleting:)), made: made) { _ in
-            do throws(BackupProblem) { return try await seen.places.deleteWherePossible(backups.map(\.address)) } catch
+        return try await executor.perform(backups.map(Effect.init(deleting:)), made: made) { _ in
+            do throws(BackupProblem) { return try await seen.stores.deleteWherePossible(backups.map(\.address)) } catch
             {
                 throw StepFailure(
                     .unknown, "some of \(backups.count) old snapshots may have been deleted: \(error.message)",
@@ -92,13 +92,13 @@ final class SnapshotJob: BackupJob {
     }
 
     func writeMarker(_ marker: BackupAddress) async throws(BackupProblem) {
-        try await seen.places.write([], to: marker)
+        try await seen.stores.write([], to: marker)
     }
 
-    func deleteHidden(_ file: BackupAddress) async throws(BackupProblem) { try await seen.places.delete(file) }
+    func deleteHidden(_ file: BackupAddress) async throws(BackupProblem) { try await seen.stores.delete(file) }
 
     func pause(_ duration: Duration) async throws(StepFailure) -> Bool {
-        let cluster = performer.reader
+        let cluster = executor.reader
         if let left = [cluster.timeLeft, cluster.runTimeLeft].compactMap(\.self).min(), duration > left / 2 {
             return false
         }
@@ -107,7 +107,7 @@ final class SnapshotJob: BackupJob {
         return true
     }
 
-    func report(_ note: StepNote) { performer.reader.add(note) }
+    func report(_ note: StepNote) { executor.reader.add(note) }
 }
 
 extension Effect {

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterReading
 import ObjectStorage
 import PlaybookEngine
@@ -36,14 +36,16 @@ struct StoreSettings: ArgumentSet {
 
     private var options: BucketOptions {
         var options = BucketOptions()
-        (options.addressingStyle, options.storageClass) = (addressingStyle, storageClass)
-        (options.encryption, options.kmsKeyID) = (serverSideEncryption, kmsKeyId)
+        options.addressingStyle = addressingStyle
+        options.storageClass = storageClass
+        options.encryption = serverSideEncryption
+        options.kmsKeyID = kmsKeyId
         return options
     }
 
     /// The places of a step.
-    static func places(_ settings: StoreSettings?, for address: BackupAddress, _ cluster: ClusterReader)
-        async throws(StepFailure) -> Places
+    static func stores(_ settings: StoreSettings?, for address: BackupAddress, _ cluster: ClusterReader)
+        async throws(StepFailure) -> BackupStores
     {
         if case .file = address {
         } else {
@@ -51,13 +53,17 @@ struct StoreSettings: ArgumentSet {
         }
         var choices = try await settings?.choices(cluster) ?? StoreChoices()
         choices.warn = { cluster.warn($0) }
-        return Places(choices, environment: ProcessEnvironment.current)
+        return BackupStores(choices, environment: ProcessEnvironment.current)
     }
 
     private func choices(_ cluster: ClusterReader) async throws(StepFailure) -> StoreChoices {
         var choices = StoreChoices()
-        (choices.endpoint, choices.region, choices.profile) = (endpoint, region, profile)
-        (choices.authorities, choices.usesInstanceRole, choices.options) = (caFile, instanceRole, options)
+        choices.endpoint = endpoint
+        choices.region = region
+        choices.profile = profile
+        choices.authorities = caFile
+        choices.usesInstanceRole = instanceRole
+        choices.options = options
         if let accessKey, let secretKey {
             guard let id = try await cluster.secret(accessKey).revealText(),
                 let secret = try await cluster.secret(secretKey).revealText()

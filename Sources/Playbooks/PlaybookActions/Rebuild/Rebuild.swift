@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import ClusterReading
@@ -202,8 +202,10 @@ struct Rebuild: Action {
         }
         try cluster.expectAllowed(set.kubectl.words)
         let pods = try await RebuildPods(set, self)
-        (seen.pods, seen.notes) = (pods, pods.notes)
-        (seen.script.text, seen.script.variablesOfPods) = (HostScript.pod, pods.variables)
+        seen.pods = pods
+        seen.notes = pods.notes
+        seen.script.text = HostScript.pod
+        seen.script.variablesOfPods = pods.variables
         // A resumed run may refuse to go on.
         if cluster.isResumed { await pods.close(cluster) }
     }
@@ -296,7 +298,8 @@ struct Rebuild: Action {
                 StepNote.warning("the users and passwords of the backup will apply, also to this run\(probe)"))
         }
         seen.notes += opened.notes.dropFirst() + opened.notesOnPredecessors
-        (seen.backup, seen.source) = (opened, ["a backup at revision \(identity.revision)"])
+        seen.backup = opened
+        seen.source = ["a backup at revision \(identity.revision)"]
         return members
     }
 
@@ -314,15 +317,17 @@ struct Rebuild: Action {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
-        try await inspecting(seen, performer.reader) { (seen) async throws(StepFailure) -> Outputs in
+        try await inspecting(seen, executor.reader) { (seen) async throws(StepFailure) -> Outputs in
             if seen.layout.proof == nil {
-                try await RebuildInspection(step: self, seen: seen, reader: performer.reader).expectNoRecovery()
+                try await RebuildInspection(step: self, seen: seen, reader: executor.reader).expectNoRecovery()
             }
-            let proof = try await RebuildRun(step: self, seen: seen, performer: performer).run()
+            let proof = try await RebuildRun(step: self, seen: seen, executor: executor).run()
             var outputs = Outputs()
-            (outputs.cluster, outputs.revision, outputs.keys) = (proof.cluster, proof.revision, Int64(proof.keys))
+            outputs.cluster = proof.cluster
+            outputs.revision = proof.revision
+            outputs.keys = Int64(proof.keys)
             outputs.sources = seen.facts?.rows ?? []
             return outputs
         }

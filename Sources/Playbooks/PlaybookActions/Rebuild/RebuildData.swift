@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterReading
 import EtcdSnapshot
@@ -20,9 +20,13 @@ struct RebuildData: Sendable {
         var request = RestoreRequest()
         request.initialCluster = hosts.flatMap { host in host.peerURLs.map { "\(host.name)=\($0)" } }
             .joined(separator: ",")
-        (request.name, request.data, request.rise) = (hosts.first?.name, folder.data, .automatic)
-        (request.isForAllHosts, request.options.skipsHashCheck) = (true, isDisk)
-        (request.options.disablesAuthentication, request.seenRevision) = (withoutAuth, seen)
+        request.name = hosts.first?.name
+        request.data = folder.data
+        request.bump = .automatic
+        request.isForAllHosts = true
+        request.options.skipsHashCheck = isDisk
+        request.options.disablesAuthentication = withoutAuth
+        request.seenRevision = seen
         restored = try await StepFailure.wrapping { () async throws(BackupProblem) in try await source.restore(request)
         }
     }
@@ -77,7 +81,8 @@ struct FetchedDisk: Sendable {
 
     /// Checks every page of the copy.
     init(_ name: String, _ folder: ScratchFolder) async throws(BackupProblem) {
-        (self.name, self.folder) = (name, folder)
+        self.name = name
+        self.folder = folder
         backup = OpenedBackup(LocalBackup(path: folder.path), name: "the data of \(name)")
         (summary, log, owner) = try await backup.read(damage: .checkedByWork) { database throws(SnapshotError) in
             (
@@ -119,7 +124,8 @@ struct FetchedDisk: Sendable {
                 guard !rest.isEmpty else { return }
                 let piece = Array(rest.prefix(left))
                 try await file.write(piece)
-                (rest, left) = (rest.dropFirst(piece.count), left - piece.count)
+                rest = rest.dropFirst(piece.count)
+                left = left - piece.count
             }
         }
     }

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import ClusterReading
@@ -25,9 +25,9 @@ struct RebuildSource: OutputRecord {
     @Output("Why it has no figures.") var problem: String?
 
     mutating func take(_ summary: DatabaseSummary, term: UInt64? = nil) {
-        (version, revision, keys) = (
-            summary.clusterVersion?.replacing(/\.0$/, with: ""), summary.revision, Int64(summary.keys)
-        )
+        version = summary.clusterVersion?.replacing(/\.0$/, with: "")
+        revision = summary.revision
+        keys = Int64(summary.keys)
         self.term = (term ?? summary.term).map { Int64(clamping: $0) }
         alarms = summary.alarms.map(summary.words)
     }
@@ -66,16 +66,18 @@ extension RebuildInspection {
             try expectMeant(host, check, owner, live, disk)
             try expectOpens(on: host, check, live)
             var row = RebuildSource()
-            (row.name, row.directory, row.source) = (host.name, check.directory, source?.name == host.name)
-            (row.clusterId, row.memberId) = (
-                owner.map { String($0.cluster, radix: 16) }, owner.map { String($0.member, radix: 16) }
-            )
+            row.name = host.name
+            row.directory = check.directory
+            row.source = source?.name == host.name
+            row.clusterId = owner.map { String($0.cluster, radix: 16) }
+            row.memberId = owner.map { String($0.member, radix: 16) }
             if let disk {
                 row.take(disk.summary, term: disk.log?.lastTerm)
             } else if let live, let status = live.status {
-                (row.version, row.term, row.revision, row.keys) = (
-                    status.version, Int64(clamping: status.raftTerm), status.revision, keys
-                )
+                row.version = status.version
+                row.term = Int64(clamping: status.raftTerm)
+                row.revision = status.revision
+                row.keys = keys
                 row.alarms = seen.view?.alarms.filter { $0.member == live.id }.map { "\($0.name)".uppercased() }
             } else {
                 row.problem = !check.hasData ? "no data" : disks == nil ? "not read" : "unusable"
@@ -85,7 +87,8 @@ extension RebuildInspection {
                 warn("systemd also stops \(units) on \(host.name); start that again afterwards")
             }
         }
-        (facts.revision, facts.source) = (facts.rows.compactMap(\.revision).max(), source?.summary)
+        facts.revision = facts.rows.compactMap(\.revision).max()
+        facts.source = source?.summary
         if let backup = seen.backupContents { facts.rows.append(row(of: backup, beside: facts.rows)) }
         if let used = source?.summary ?? seen.backupContents { warn(about: used, isDisk: source != nil) }
         if let disks { warnIfBehind(source, disks, checks) }
@@ -144,7 +147,9 @@ extension RebuildInspection {
             )
         }
         var row = RebuildSource()
-        (row.name, row.directory, row.source) = ("backup", seen.backup?.choice?.path ?? step.from, true)
+        row.name = "backup"
+        row.directory = seen.backup?.choice?.path ?? step.from
+        row.source = true
         row.take(backup)
         return row
     }

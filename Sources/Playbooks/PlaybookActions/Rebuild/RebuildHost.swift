@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterReading
 import EtcdSnapshot
 import FoundationEssentials

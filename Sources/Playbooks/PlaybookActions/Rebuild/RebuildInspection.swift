@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import ClusterReading
@@ -18,7 +18,9 @@ final class RebuildInspection: Sendable {
     private let warnings = Mutex<[String]>([])
 
     init(step: Rebuild, seen: Rebuild.Observation, reader: ClusterReader) {
-        (self.step, self.seen, self.reader) = (step, seen, reader)
+        self.step = step
+        self.seen = seen
+        self.reader = reader
     }
 
     func warn(_ message: String) {
@@ -67,7 +69,10 @@ final class RebuildInspection: Sendable {
         }
         // A switch that has begun continues on the hosts that respond.
         if layout.proof == nil, var failure = RebuildRun.failure(.failed, checks) {
-            if !layout.hasStopped { (failure.help, failure.next) = ("correct the cause, then run this again", .newRun) }
+            if !layout.hasStopped {
+                failure.help = "correct the cause, then run this again"
+                failure.next = .newRun
+            }
             throw failure
         }
         guard !reader.isRehearsal else { return RebuildFacts(checks: checks) }

@@ -43,7 +43,8 @@ struct RebuildLayout: Sendable {
                 name: $0.name, peerURLs: $0.peerUrls, isKept: $0.isKept, command: $0.command.dropLast(),
                 folders: $0.folders ?? [])
         }
-        (hasStopped, proof) = (true, works.joined().last { $0.phase == .install }?.proof)
+        hasStopped = true
+        proof = works.joined().last { $0.phase == .install }?.proof
         hasSwitched = zip(calls, works).contains { $0.isMade && $1.first?.phase == .install }
     }
 
@@ -60,7 +61,8 @@ struct RebuildLayout: Sendable {
             return member
         }
         let old = (live ?? listed)?.sorted { $0.name < $1.name }
-        (voters, gone) = (old?.filter(\.mayVote), cluster.isRehearsal ? [] : step.gone)
+        voters = old?.filter(\.mayVote)
+        gone = cluster.isRehearsal ? [] : step.gone
         for member in view?.members ?? [] where member.isReachable {
             responding[member.name] = member.status?.revision ?? 0
         }

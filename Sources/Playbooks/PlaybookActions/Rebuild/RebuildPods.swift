@@ -16,7 +16,8 @@ struct RebuildPods: Sendable {
     private(set) var initialCluster = ""
 
     init(_ set: StatefulSet, _ step: Rebuild) async throws(StepFailure) {
-        (self.set, self.step) = (set, step)
+        self.set = set
+        self.step = step
         var members: [String] = []
         for (pod, settings) in await concurrently(set.pods, { ($0, await set.settings(of: $0)) }) {
             guard let data = settings.dataDirectory, let log = settings.logDirectory,

@@ -16,8 +16,8 @@ struct RebuildProof: Sendable {
     /// How long an init system or a kubelet may take until etcd has opened its database.
     private static let timeToStart = Duration.seconds(60)
 
-    private var client: SuccessorReader { run.performer.reader.successor }
-    private var reader: ClusterReader { run.performer.reader }
+    private var client: SuccessorReader { run.executor.reader.successor }
+    private var reader: ClusterReader { run.executor.reader }
     private var hosts: [RebuildHost] { run.seen.layout.kept }
 
     func establish() async throws(StepFailure) {
@@ -58,7 +58,7 @@ struct RebuildProof: Sendable {
         let passwords =
             proof.users == 0
             ? "" : "if the readiness probe logs in, put the restored password into its Secret, and delete the pods; or "
-        try await run.performer.awaitReadiness(
+        try await run.executor.awaitReadiness(
             of: hosts.compactMap { set.pod(among: $0.peerURLs + [$0.name]) }, within: run.step.memberTimeout,
             help: "the data is restored, but the Service does not use these pods: \(passwords)find the cause with "
                 + "kubectl describe pod. Then resume")
@@ -91,7 +91,8 @@ struct RebuildProof: Sendable {
 
     private func countKeys() async throws(EtcdError) -> Int? {
         var request = GetRequest(.prefix(""))
-        (request.countOnly, request.revision) = (true, proof.revision)
+        request.countOnly = true
+        request.revision = proof.revision
         do throws(EtcdError) { return Int(try await client.get(request).count) } catch {
             guard error.code == .compacted else { throw error }
             return nil
@@ -105,7 +106,7 @@ struct RebuildProof: Sendable {
             found.keys.map { HumanValue.count($0, "key") }, HumanValue.count(found.users, "user"),
             HumanValue.count(found.leases, "lease"),
         ]
-        run.performer.note(
+        run.executor.note(
             "proven on \(hosts.map(\.name).joined(separator: ", ")): \(facts.compactMap(\.self).joined(separator: ", "))"
         )
         if !isHashed {

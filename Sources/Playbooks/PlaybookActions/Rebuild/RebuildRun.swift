@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import ClusterReading
@@ -14,8 +14,8 @@ import SystemTools
 struct RebuildRun: Sendable {
     @Indirect var step: Rebuild
     @Indirect var seen: Rebuild.Observation
-    let performer: Performer
-    private var inspection: RebuildInspection { RebuildInspection(step: step, seen: seen, reader: performer.reader) }
+    let executor: ChangeExecutor
+    private var inspection: RebuildInspection { RebuildInspection(step: step, seen: seen, reader: executor.reader) }
     var limit: Duration { step.memberTimeout.duration }
 
     /// A failure also says what runs on each host.
@@ -35,13 +35,13 @@ struct RebuildRun: Sendable {
                 } else {
                     await concurrently(seen.layout.hosts) { await state(of: $0) }
                 }
-            performer.note("now: \(states.joined(separator: "; "))")
-            performer.note(
+            executor.note("now: \(states.joined(separator: "; "))")
+            executor.note(
                 "to go back, stop etcd where it has the new data, replace the directory member there with "
                     + "member.before-\(seen.script.stamp), and start etcd on all hosts. With a separate wal-dir, "
                     + "first replace its .wal files with those in before-\(seen.script.stamp), if that exists")
             if let set = seen.pods?.set, started == nil {
-                performer.note(
+                executor.note(
                     "to start the pods without finishing the rebuild: "
                         + CommandWords.line(set.kubectl.words + set.scaling(down: false)))
             }
@@ -59,7 +59,7 @@ struct RebuildRun: Sendable {
     }
 
     private func state(of host: RebuildHost) async -> String {
-        let check = await host.run("check", seen.script, within: .seconds(10), performer.reader)
+        let check = await host.run("check", seen.script, within: .seconds(10), executor.reader)
         guard check.problem == nil else { return "the state of \(host.name) is unknown" }
         let data = check.isSwitched(by: seen.script) ? "the new" : check.size > 0 ? "its old" : "no"
         return "\(host.name) \(check.isRunning ? "runs" : "is not running,") with \(data) data"
@@ -69,26 +69,27 @@ struct RebuildRun: Sendable {
         let start = ContinuousClock.now
         var (layout, script) = (seen.layout, seen.script)
         let proof = if let proof = layout.proof { proof } else { try await prepare() }
-        (layout.proof, script.cluster) = (proof, proof.cluster)
+        layout.proof = proof
+        script.cluster = proof.cluster
         // Pods that an interrupted run has started with the new data keep running.
         let hasNewData = seen.layout.proof != nil && seen.facts?.checks.allSatisfy { $0.isSwitched(by: script) } == true
         let isStarted = seen.pods?.set.isInRebuild == false && (hasNewData || layout.hasSwitched)
         let pods = isStarted ? nil : seen.pods
         if pods != nil, seen.layout.proof != nil { try await perform(.stop, layout, script) }
-        try await pods?.expectDown(performer.reader)
+        try await pods?.expectDown(executor.reader)
         // A volume that has lost the new data since then has no copy to install. The proof names its member.
         let replies = isStarted && !hasNewData ? [] : try await perform(.install, layout, script)
-        try await pods?.expectDown(performer.reader)
-        try await pods?.scaleUp(performer.reader)
+        try await pods?.expectDown(executor.reader)
+        try await pods?.scaleUp(executor.reader)
         let kept = zip(layout.kept, replies).flatMap { host, reply in
             [reply.facts["kept"], reply.facts["log"]].compactMap { $0.map { "\(host.name):\($0)" } }
         }
         if !kept.isEmpty {
-            performer.note("the old data is kept in \(kept.joined(separator: ", "))")
+            executor.note("the old data is kept in \(kept.joined(separator: ", "))")
             let place = seen.pods == nil ? "" : " in the data directory"
             let hasLog = replies.contains { $0.facts["log"] != nil }
             let log = hasLog ? " replace the .wal files with those in before-\(script.stamp)," : ""
-            performer.note(
+            executor.note(
                 """
                 to undo the rebuild, stop etcd on all hosts; on the hosts that have old data, move the directory \
                 member away, rename member.before-\(script.stamp) to member\(place),\(log) and start etcd
@@ -96,9 +97,9 @@ struct RebuildRun: Sendable {
         }
         try await RebuildProof(run: self, proof: proof).establish()
         if layout.kept.count == 1 {
-            performer.note("the new cluster has only one member; add more with the playbook add-member")
+            executor.note("the new cluster has only one member; add more with the playbook add-member")
         }
-        performer.note("the rebuild took \(HumanValue.duration(start.duration(to: .now) / .seconds(1)))")
+        executor.note("the rebuild took \(HumanValue.duration(start.duration(to: .now) / .seconds(1)))")
         return proof
     }
 
@@ -112,7 +113,7 @@ struct RebuildRun: Sendable {
             let disks = try await inspection.fetch(zip(seen.layout.hosts, checks))
             let source = try disks.source(named: step.fromMember)
             let all = disks.all.map { "\($0.name) has revision \($0.summary.revision)" }.joined(separator: ", ")
-            performer.note("uses the data of \(source.name): \(all)")
+            executor.note("uses the data of \(source.name): \(all)")
             return try await send(source.backup, checks, above: disks.all.map(\.summary.revision).max())
         }
         // After an interruption, only the disks show how far the old cluster had got.
@@ -127,12 +128,12 @@ struct RebuildRun: Sendable {
     }
 
     private func saveCurrentState() async throws(StepFailure) {
-        var snapshot = step.saving(performer.reader)
+        var snapshot = step.saving(executor.reader)
         // An interrupted run may have saved an earlier state under this name.
-        snapshot.overwrite = !performer.reader.earlierCalls.isEmpty
-        let found = try await snapshot.observe(performer.reader)
-        _ = try await snapshot.act(found, try snapshot.predict(found), through: performer)
-        performer.note(
+        snapshot.overwrite = !executor.reader.earlierCalls.isEmpty
+        let found = try await snapshot.observe(executor.reader)
+        _ = try await snapshot.act(found, try snapshot.predict(found), through: executor)
+        executor.note(
             "the state before this run is also saved as a snapshot; to restore it, repeat this rebuild with "
                 + CommandWords.line(["from=\(snapshot.to)", "go-back=true"])
         )
@@ -142,22 +143,23 @@ struct RebuildRun: Sendable {
         async throws(StepFailure)
         -> RebuildWork.Proof
     {
-        performer.reader.wait(for: "\(source.name) to be checked and restored")
+        executor.reader.wait(for: "\(source.name) to be checked and restored")
         // The copy of a rehearsal has no client certificates.
-        let hasUser = await performer.reader.ownUser() != nil
+        let hasUser = await executor.reader.ownUser() != nil
         let data = try await RebuildData(
             source, for: seen.layout.kept, isDisk: seen.backup == nil,
-            withoutAuth: performer.reader.isRehearsal && !hasUser,
+            withoutAuth: executor.reader.isRehearsal && !hasUser,
             above: [revision, step.revisionAbove].compactMap(\.self).max())
         let isStopped = seen.layout.hasStopped || seen.backup == nil
         try inspection.expectRoom(for: data.restored.summary.sizeAfterRewrite, checks, isStopped: isStopped)
         var script = seen.script
-        (script.cluster, script.revision) = (data.clusterID, seen.backup == nil ? revision : nil)
+        script.cluster = data.clusterID
+        script.revision = seen.backup == nil ? revision : nil
         let proof = try await alongside({ await data.proof() }) { proof throws(StepFailure) in
             try await perform(.send, seen.layout, script) { try await data.send(to: $0.name, through: $1) }
             return await proof.value()
         }
-        data.restored.notes.forEach(performer.note)
+        data.restored.notes.forEach(executor.note)
         do { return try proof.get() } catch { throw StepFailure(error) }
     }
 
@@ -169,10 +171,10 @@ struct RebuildRun: Sendable {
     ) async throws(StepFailure) -> [RebuildHost.Reply] {
         let effects = layout.effects(phase)
         let made = { (replies: [RebuildHost.Reply]) in zip(effects, replies).filter { $1.problem == nil }.map(\.0) }
-        let replies = try await performer.perform(effects, made: made) { _ in
-            if phase == .stop { try await seen.pods?.scaleDown(performer.reader) }
+        let replies = try await executor.perform(effects, made: made) { _ in
+            if phase == .stop { try await seen.pods?.scaleDown(executor.reader) }
             let replies = await concurrently(phase == .stop ? layout.hosts : layout.kept) { host in
-                await host.run(phase.rawValue, script, within: limit, performer.reader) { try await transfer(host, $0) }
+                await host.run(phase.rawValue, script, within: limit, executor.reader) { try await transfer(host, $0) }
             }
             // A copy changes nothing that etcd uses. The other commands can fail halfway.
             if phase != .send, var failure = Self.failure(.unknown, replies) {

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterReading
 import EtcdSnapshot
@@ -33,7 +33,9 @@ struct SurvivingDisks: Sendable {
         let marked = found.flatMap(\.summary.alarms).filter { $0.kind == .corrupt }.map(\.member)
         let sound = found.filter { $0.owner.map { marked.contains($0.member) } != true }
         let all = sound.isEmpty ? found : sound
-        (self.all, disks, self.unread) = (found, all, unread)
+        self.all = found
+        disks = all
+        self.unread = unread
         for (index, one) in all.enumerated() {
             for other in all[..<index] where !(one.isBlank && other.isBlank) {
                 let answer = try await one.history(sharedWith: other, among: all)
@@ -44,7 +46,8 @@ struct SurvivingDisks: Sendable {
                 if let unused = [one, other].first(where: \.isBlank) {
                     blank.insert(unused.name)
                 } else {
-                    (diverge, isCertain) = (true, isCertain || answer == .no)
+                    diverge = true
+                    isCertain = isCertain || answer == .no
                 }
             }
         }
@@ -53,7 +56,8 @@ struct SurvivingDisks: Sendable {
         for disk in unread {
             let answer = try await newest.history(sharedWith: disk.cluster) { .init(log: disk.folder.path + "/wal") }
             if answer == .no || answer != .yes && newest.summary.keys == 0 {
-                (diverge, isCertain) = (true, isCertain || answer == .no)
+                diverge = true
+                isCertain = isCertain || answer == .no
             }
         }
     }

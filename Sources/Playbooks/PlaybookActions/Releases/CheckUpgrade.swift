@@ -64,15 +64,15 @@ struct CheckUpgrade: Action {
     }
 
     func act(
-        _ seen: UpgradeFacts, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: UpgradeFacts, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         var facts = seen
-        try await facts.complete(performer.reader.live, waiting: performer.reader.wait)
+        try await facts.complete(executor.reader.live, waiting: executor.reader.wait)
         try Self.expectNoBlocker(facts)
         var outputs = prediction.outputs
         outputs.ready = true
         outputs.warnings = facts.findings.map(\.problem)
-        for note in facts.findings.map(\.note) where !prediction.notes.contains(note) { performer.add(note) }
+        for note in facts.findings.map(\.note) where !prediction.notes.contains(note) { executor.add(note) }
         return outputs
     }
 

@@ -120,21 +120,21 @@ struct DowngradeCluster: Action {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard let effect = prediction.effects.first, case .downgrade(let target) = effect.change else {
-            if enable != nil, seen.current != nil { try await Self.waitUntilReady(seen.current, performer.reader) }
+            if enable != nil, seen.current != nil { try await Self.waitUntilReady(seen.current, executor.reader) }
             return prediction.outputs
         }
-        try await performer.perform(effect) { client in
+        try await executor.perform(effect) { client in
             do throws(EtcdError) {
                 try await client.downgrade(target.map { .enable("\($0).0") } ?? .cancel)
             } catch {
                 // Members of 3.5 do it, and never answer.
-                guard error.outcome == .unknown, try await Self.isDone(target, performer.reader) else { throw error }
+                guard error.outcome == .unknown, try await Self.isDone(target, executor.reader) else { throw error }
             }
         }
-        try await Self.waitUntilReady(target, performer.reader)
+        try await Self.waitUntilReady(target, executor.reader)
         return prediction.outputs
     }
 

@@ -21,7 +21,8 @@ package struct KubernetesRelease: Sendable, Hashable {
         let (name, patch) = ("1.\(parts[1])", numbers.dropFirst(2).first ?? .max)
         let early = Self.earlyReleases[name].flatMap { patch < $0.beforePatch ? $0.etcd : nil }
         guard let etcd = (early ?? Self.releases[name]).flatMap({ TargetRelease($0) }) else { return nil }
-        (self.name, self.etcd) = (name, etcd)
+        self.name = name
+        self.etcd = etcd
         distribution = ["k3s", "rke2", "k0s"].first { text.contains("+\($0)") || text.contains("-\($0)") }
     }
 

@@ -122,30 +122,30 @@ struct DeleteV2: Action {
     }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         var outputs = prediction.outputs
-        let login = try await V2Source.login(scope, performer.reader)
+        let login = try await V2Source.login(scope, executor.reader)
         for effect in prediction.effects {
             switch effect.id {
             case Self.deletion:
-                outputs.directoriesLeft = try await performer.perform(effect) { client in
+                outputs.directoriesLeft = try await executor.perform(effect) { client in
                     try await client.withV2(credentials: login) { v2 in
-                        try await v2.delete(seen.contents.keys, progress: performer.progress)
+                        try await v2.delete(seen.contents.keys, progress: executor.progress)
                         return try await v2.delete(directories: seen.contents.directories)
                     }
                 }
             // Without users, everyone could read the hidden keys that are left.
             case Self.access where outputs.directoriesLeft ?? 0 == 0:
-                try await performer.perform(effect) { client in
+                try await executor.perform(effect) { client in
                     try await client.withV2(credentials: login) { try await seen.access?.delete($0) }
                 }
             case Self.access: break
-            default: try await deleteMarks(effect, performer)
+            default: try await deleteMarks(effect, executor)
             }
         }
         if let left = outputs.directoriesLeft, left > 0 {
-            performer.note(
+            executor.note(
                 "\(left == 1 ? "1 directory is" : "\(left) directories are") not empty: look for hidden keys there")
         }
         return outputs
@@ -155,11 +155,11 @@ struct DeleteV2: Action {
     private static let access = "access"
 
     /// Deletes the marks of the scope.
-    private func deleteMarks(_ effect: Effect, _ performer: Performer) async throws(StepFailure) {
-        let paths = try await MigrationState.marked(performer.reader).filter { scope.shows($0) }
+    private func deleteMarks(_ effect: Effect, _ executor: ChangeExecutor) async throws(StepFailure) {
+        let paths = try await MigrationState.marked(executor.reader).filter { scope.shows($0) }
         for start in stride(from: 0, to: paths.count, by: 120) {
             let keys = paths[start..<min(start + 120, paths.count)].map { MigrationMark.key(of: $0) }
-            try await performer.perform(effect) { client in
+            try await executor.perform(effect) { client in
                 _ = try await client.txn(Txn(then: keys.map { .delete(DeleteRequest(.key($0))) }))
             }
         }

@@ -156,25 +156,25 @@ struct MigrateV2: Action {
     func validate() -> [FieldProblem] { [prune ? scope.widenedDeletion : scope.widened].compactMap(\.self) }
 
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         let copying = prediction.effects.filter { $0.id != Self.pruning }
-        var writer = MigrationWriter(performer, copying, overwrites: existing == .overwrite)
+        var writer = MigrationWriter(executor, copying, overwrites: existing == .overwrite)
         let changes = seen.pairs.filter { $0.step == .write || $0.step == .conflict }
-        performer.beginParts(of: copying)
+        executor.beginParts(of: copying)
         try await writer.carryOver(changes.map { ($0.path, $0.key) }, isLong: true)
         if prediction.effects.contains(where: { $0.id == Self.pruning }) {
             writer.effects = prediction.effects.filter { $0.id != Self.copying }
-            performer.beginParts(of: writer.effects)
+            executor.beginParts(of: writer.effects)
             try await writer.carryOver(seen.pairs.filter { $0.step == .remove }.map { ($0.path, nil) }, isLong: true)
             writer.effects = copying
         }
-        performer.beginParts(of: [])
+        executor.beginParts(of: [])
         if let follow {
-            performer.reader.wait(
+            executor.reader.wait(
                 for: "\(scope.words) to stay unchanged for \(follow); move the clients that write these keys to v3 now")
-            writer = try await V2Source.reading(scope, performer.reader) { source throws(StepFailure) in
-                var follower = MigrationFollower(
+            writer = try await V2Source.reading(scope, executor.reader) { source throws(StepFailure) in
+                var follower = MigrationWatcher(
                     source, quiet: follow.duration, keepsDirectories: emptyDirectories == .keep, writer,
                     known: seen.contents)
                 return try await follower.run()
@@ -316,7 +316,7 @@ struct MigrationNotes {
 
 /// Writes v2 keys to v3, each in one transaction with its mark. The transaction compares what was read just before.
 struct MigrationWriter {
-    let performer: Performer
+    let executor: ChangeExecutor
     var effects: [Effect]
     let overwrites: Bool
     private(set) var written: Int64 = 0
@@ -324,8 +324,8 @@ struct MigrationWriter {
     /// The largest number of keys in one transaction: each takes two operations, and servers accept 128 by default.
     private var size = 63
 
-    init(_ performer: Performer, _ effects: [Effect], overwrites: Bool) {
-        self.performer = performer
+    init(_ executor: ChangeExecutor, _ effects: [Effect], overwrites: Bool) {
+        self.executor = executor
         self.effects = effects
         self.overwrites = overwrites
     }
@@ -350,13 +350,13 @@ struct MigrationWriter {
             rest = rest.dropFirst(chunk.count)
             guard isLong else { continue }
             let (all, done) = (Int64(keys.count), Int64(keys.count - rest.count))
-            performer.progress(.init(what: "keys", done: done, total: all, isBytes: false))
+            executor.progress(.init(what: "keys", done: done, total: all, isBytes: false))
         }
     }
 
     private mutating func carryOver(chunk: [(path: String, key: V2Key?)]) async throws(StepFailure) {
         for attempt in 1... {
-            let pairs = try await MigrationState.look(chunk, performer.reader)
+            let pairs = try await MigrationState.look(chunk, executor.reader)
             let changes = pairs.filter { [.write, .remove].contains($0.step) || (overwrites && $0.step == .conflict) }
             guard !changes.isEmpty else { return }
             do throws(StepFailure) {
@@ -364,7 +364,7 @@ struct MigrationWriter {
                 let removed = Int64(changes.count { $0.step == .remove })
                 deleted += removed
                 written += Int64(changes.count) - removed
-                performer.reader.add([
+                executor.reader.add([
                     "written": .integer(Int64(changes.count) - removed), "deleted": .integer(removed),
                 ])
                 return
@@ -376,7 +376,7 @@ struct MigrationWriter {
     }
 
     private func apply(_ changes: [MigrationPair]) async throws(StepFailure) {
-        try await performer.perform(effects, made: { (_: Void) in effects }) { client in
+        try await executor.perform(effects, made: { (_: Void) in effects }) { client in
             let leases = try await grantLeases(changes, client)
             let comparisons = changes.map {
                 Compare(.key(Array($0.path.utf8)), .equal, .modRevision($0.found?.modRevision ?? 0))
@@ -385,11 +385,11 @@ struct MigrationWriter {
             let response = try await client.txn(
                 Txn(if: comparisons, then: operations), isDivisible: changes.count > 1
             ) {
-                let now = try await MigrationState.look(changes.map { ($0.path, $0.key) }, performer.reader)
+                let now = try await MigrationState.look(changes.map { ($0.path, $0.key) }, executor.reader)
                 return now.map(\.found) == changes.map(\.found)
             }
             guard response.succeeded else { throw StepFailure.changedMeanwhile("a v3 key") }
-            performer.reader.see(revision: response.header.revision)
+            executor.reader.see(revision: response.header.revision)
         }
     }
 

@@ -46,7 +46,8 @@ package struct Approval: Sendable {
         for (index, step) in saved.plan.steps.enumerated() {
             steps[step.number, default: ApprovedStep()].add(step: index, of: saved)
         }
-        (self.saved, state) = (saved, ReviewedState(saved, steps, run.history))
+        self.saved = saved
+        state = ReviewedState(saved, steps, run.history)
         guard let history = run.history else { return }
         for done in history.entries.compactMap(\.step) + history.repeated.values where done.record.status == .succeeded
         {
@@ -58,19 +59,23 @@ package struct Approval: Sendable {
     ///
     /// - Parameter name: the playbook's name, for the hint how to confirm it.
     package init(unconfirmed name: String) {
-        (saved, state, otherwise, unconfirmed) = (nil, nil, .reversible, name)
+        saved = nil
+        state = nil
+        otherwise = .reversible
+        unconfirmed = name
     }
 
     /// Approves what a step would have done with the file that it had when its run began, and further additions.
     init(_ source: JournalSource) {
-        (saved, state) = (nil, nil)
+        saved = nil
+        state = nil
         steps[source.path.step] = ApprovedStep(source)
     }
 
     /// Whether a saved plan has this effect; nil if there is no saved plan, or if it could not predict the step.
     func includes(_ effect: Effect, step: Int) -> Bool? {
         guard let approved = steps[step], approved.leeway != .anything else { return nil }
-        return approved.changes.contains(StandIn.shown(effect.change).renaming(names.reviewed).settled)
+        return approved.changes.contains(Placeholder.shown(effect.change).renaming(names.reviewed).settled)
     }
 
     /// The result of the rule for one effect.

@@ -182,7 +182,7 @@ extension ApprovedEffect {
             return new.isEmpty ? nil : "the reviewed change did not have \(new.prefix(5).joined(separator: ", "))"
         }
         guard isBeforeRun, effect.change.facts.settled == nil else { return nil }
-        let (was, now) = (Effect(record).ends, StandIn.shown(effect.ends))
+        let (was, now) = (Effect(record).ends, Placeholder.shown(effect.ends))
         // Version 1 has only the words. Those for a member have changed, and guards judge its state.
         let isSame =
             record.facts.map { $0.text == effect.digestOfFacts } ?? (was == now || effect.change.facts.pinned != nil)
@@ -194,7 +194,8 @@ extension ApprovedEffect {
 extension StepRecord {
     /// Whether a plan does not know what the step changes, or how its keys are named.
     package var isUnknown: Bool {
-        status == .undetermined || effects.contains { $0.change.keyRange?.key.firstRange(of: StandIn.mark.utf8) != nil }
+        status == .undetermined
+            || effects.contains { $0.change.keyRange?.key.firstRange(of: Placeholder.mark.utf8) != nil }
     }
 }
 

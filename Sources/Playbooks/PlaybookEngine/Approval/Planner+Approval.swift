@@ -27,9 +27,8 @@ extension Planner {
     mutating func compareWithReview(_ ready: any PlannedAction, of planned: PlannedStep, _ place: Placement) async {
         let number = planned.step.number
         guard let approval = savedApproval, var context = try? modelContext(of: planned.step) else { return }
-        (context.review.severity, context.review.followsFailure) = (
-            configuration.severity(at: place), place.isConditional
-        )
+        context.review.severity = configuration.severity(at: place)
+        context.review.followsFailure = place.isConditional
         do throws(StepFailure) {
             var made: ReviewedResult.Made = [:]
             for effect in ready.effects {

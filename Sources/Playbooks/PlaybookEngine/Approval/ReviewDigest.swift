@@ -38,12 +38,13 @@ extension ChangedKeys {
         count += 1
         largestValue = max(largestValue, value?.count ?? 0)
         guard entries.count < limit else { return }
-        let value = value == StandIn.value ? nil : value
+        let value = value == Placeholder.value ? nil : value
         var entry = Entry(
             key: key, value: isBound ? value.map(ReviewDigest.ofValue) : nil, oldRevision: found?.modRevision ?? 0)
-        (entry.origin, entry.expiry) = (origin, expiry)
+        entry.origin = origin
+        entry.expiry = expiry
         if isShown, entries.count < Self.mostShown, value != nil {
-            entry.shown = (found?.value == StandIn.value ? nil : found?.value, value)
+            entry.shown = (found?.value == Placeholder.value ? nil : found?.value, value)
         }
         entries.append(entry)
     }
@@ -69,7 +70,7 @@ extension Effect {
     func parts(isBound: Bool) -> [ChangedKeys.Entry?] {
         if let keys = contents.keys, keys.isBound, keys.entries.count == keys.count { return keys.entries }
         guard let key = change.singleKey else { return [nil] }
-        let isKnown = isBound && contents.new != StandIn.value
+        let isKnown = isBound && contents.new != Placeholder.value
         return [ChangedKeys.Entry(key: key, value: isKnown ? value?.text : nil, oldRevision: contents.oldRevision ?? 0)]
     }
 

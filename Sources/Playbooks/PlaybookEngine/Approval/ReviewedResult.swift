@@ -76,7 +76,9 @@ private struct ResultSearch {
     private static let noise: Int64 = 1 << 20
 
     init(_ ready: (any PlannedAction)?, _ approval: Approval, _ cluster: ClusterReader) {
-        (self.ready, self.approval, self.cluster) = (ready, approval, cluster)
+        self.ready = ready
+        self.approval = approval
+        self.cluster = cluster
         let context = cluster.context
         let sources = approval.steps[context.step]?.sources ?? []
         hasBegun =

@@ -59,7 +59,8 @@ final class ReviewedState: Sendable {
                 }
             }
         }
-        (self.revision, self.planned) = (revision, planned)
+        self.revision = revision
+        self.planned = planned
         self.known = Mutex(known)
     }
 
@@ -152,7 +153,8 @@ final class ReviewedState: Sendable {
         }
         let (start, written, finished) = known.withLock { ($0.start, $0.ranges, $0.finished) }
         var request = GetRequest(range)
-        (request.minModRevision, request.limit) = (revision + 1, 500)
+        request.minModRevision = revision + 1
+        request.limit = 500
         // The run may have written millions of keys in these ranges, so only the time before it is searched there.
         var requests = written.reduce([range]) { rest, own in rest.flatMap { $0.without(own) } }.map { rest in
             var outside = request

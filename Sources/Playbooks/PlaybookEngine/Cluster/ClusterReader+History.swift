@@ -46,7 +46,8 @@ extension ClusterReader {
             let responses: [TxnResponse.OperationResponse]
             do throws(StepFailure) { responses = try await evaluate(Txn(then: reads)).responses } catch {
                 guard error.code == .tooManyOperations, size > 1 else { throw error }
-                (size, most) = (size / 2, size / 2)
+                most = size / 2
+                size = size / 2
                 continue
             }
             for case (let revision, .get(let read)) in zip(some, responses)
@@ -55,7 +56,8 @@ extension ClusterReader {
                 whole.keysOnly = false
                 if let pair = try await get(whole).keyValues.first, fits(pair) { return pair }
             }
-            (next, size) = (some.upperBound + 1, min(2 * size, most))
+            next = some.upperBound + 1
+            size = min(2 * size, most)
         }
         return nil
     }
@@ -101,7 +103,9 @@ extension ClusterReader {
     /// Reads the first key of a range, without its value.
     private static func request(_ range: KeyRange, at revision: Int64) -> GetRequest {
         var request = GetRequest(range)
-        (request.revision, request.keysOnly, request.limit) = (revision, true, 1)
+        request.revision = revision
+        request.keysOnly = true
+        request.limit = 1
         return request
     }
 

@@ -94,7 +94,7 @@ extension ClusterReader {
 
     /// Observes the members again, and compares them; nil also if they cannot be observed.
     package func currentDifference() async -> RevisionDifference? {
-        let observer = ClusterObserver(context.overview ?? client, patience: .seconds(2), need: .keys)
+        let observer = ClusterObserver(context.overview ?? client, timeout: .seconds(2), need: .keys)
         guard let view = try? await observer.observe(tryingReads: false) else { return nil }
         return await observer.revisionDifference(in: view, isThorough: false)
     }

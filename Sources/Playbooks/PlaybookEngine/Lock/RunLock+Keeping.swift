@@ -65,9 +65,17 @@ extension RunLock {
     ) async throws -> Answer {
         guard let occupied = effects.lazy.compactMap(\.change.occupied).first else { return try await call() }
         let isRestart = effects.contains(where: \.change.isRestart)
-        state.withLock { ($0.occupied, $0.awaitsRestart) = (occupied.id, isRestart) }
+        state.withLock {
+            $0.occupied = occupied.id
+            $0.awaitsRestart = isRestart
+        }
         var isOpen = false
-        defer { state.withLock { ($0.occupied, $0.awaitsRestart) = (nil, isOpen) } }
+        defer {
+            state.withLock {
+                $0.occupied = nil
+                $0.awaitsRestart = isOpen
+            }
+        }
         do { return try await call() } catch {
             isOpen = isRestart && StepFailure(changing: error).kind == .unknown
             throw error

@@ -114,7 +114,8 @@ package final class RunLock: Sendable {
             guard let end, let limit else { throw .locked(other, waited: nil) }
             let words = other.holder?.words ?? "held by an unknown client"
             if told != words { log.report(.planning("waiting for the run lock: \(words)")) }
-            (hasWaited, told) = (true, words)
+            hasWaited = true
+            told = words
             try await waitUntilFree(other, end) { .locked($0, waited: limit) }
         }
         state.withLock { $0.isTaken = true }
@@ -267,7 +268,10 @@ package final class RunLock: Sendable {
     /// - Returns: warnings for the report.
     package func release() async -> [RunWarning] {
         let (held, local, loss) = state.withLock { state in
-            defer { (state.held, state.local) = (nil, nil) }
+            defer {
+                state.held = nil
+                state.local = nil
+            }
             return (state.held, state.local, state.loss)
         }
         held?.renewing?.cancel()

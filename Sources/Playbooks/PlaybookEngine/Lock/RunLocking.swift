@@ -27,7 +27,7 @@ struct RunLocking {
     var leavesWork: Bool { handover != nil }
 
     /// Why a step is left to another run; nil if it is not.
-    func reasonToLeave(_ step: PlaybookStep) -> String? {
+    func skipReason(_ step: PlaybookStep) -> String? {
         handover.flatMap { step.number > $0.lastBackup ? $0.reason : nil }
     }
 

@@ -27,7 +27,7 @@ struct ClusterModel: Sendable {
 
     init(isComplete: Bool) { self.isComplete = isComplete }
 
-    /// Whether an output or an argument can have the stand-in for an id.
+    /// Whether an output or an argument can have the placeholder for an id.
     var hasNewIDs: Bool { newLeases + newMembers > 0 }
 
     var hasDefragmented: Bool { ofMembers.contains { if case .defragment = $0.effect.change { true } else { false } } }
@@ -47,7 +47,7 @@ struct ClusterModel: Sendable {
             ofMembers.append((effect, edits.memberName))
             guard case .memberAdd = effect.change else { continue }
             newMembers += 1
-            newID = StandIn.id(newMembers)
+            newID = Placeholder.id(newMembers)
         }
         for edit in edits.all { apply(edit, isKnown) }
         let ranges = effects.compactMap(\.change.keyRange)
@@ -59,14 +59,14 @@ struct ClusterModel: Sendable {
     private mutating func apply(_ edit: ModelEdits.Edit, _ isKnown: ([UInt8]) -> Bool) {
         switch edit {
         case .put(var pair, let found):
-            if !isKnown(pair.value) { pair.value = StandIn.value }
+            if !isKnown(pair.value) { pair.value = Placeholder.value }
             keys.put(pair, replacing: found)
         case .delete(let range): keys.delete(range)
         case .grant(let id?, let seconds): leases[id] = seconds
         case .grant(nil, let seconds):
             newLeases += 1
-            newID = StandIn.id(newLeases)
-            leases[StandIn.id(newLeases)] = seconds
+            newID = Placeholder.id(newLeases)
+            leases[Placeholder.id(newLeases)] = seconds
         case .revoke(let id): leases[id] = 0
         case .access, .member: break
         }

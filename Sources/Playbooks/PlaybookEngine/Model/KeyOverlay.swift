@@ -18,8 +18,8 @@ struct KeyOverlay: Sendable {
         let inBase = isInDeletedRange(pair.key) ? nil : found
         let entry = entries[pair.key] ?? Entry(pair: inBase, hidesBase: inBase != nil)
         var pair = pair
-        pair.createRevision = entry.pair?.createRevision ?? StandIn.revision
-        pair.modRevision = StandIn.revision
+        pair.createRevision = entry.pair?.createRevision ?? Placeholder.revision
+        pair.modRevision = Placeholder.revision
         pair.version = (entry.pair?.version ?? 0) &+ 1
         entries[pair.key] = Entry(pair: pair, hidesBase: entry.hidesBase)
     }

@@ -40,7 +40,9 @@ package struct ModelEdits: Sendable, Equatable {
 
     /// - Parameter readLater: finds the keys that later steps read.
     init(extent: Extent, readLater: @escaping @Sendable () -> [KeyRange]) {
-        (all, self.extent, self.readLater) = ([], extent, readLater)
+        all = []
+        self.extent = extent
+        self.readLater = readLater
     }
 
     /// Whether it is worth adding more.
@@ -56,10 +58,13 @@ package struct ModelEdits: Sendable, Equatable {
         bytes += edit.bytes
         if case .everything = extent, all.count > 1_000 || bytes > 8 << 20 {
             let (ranges, before) = (readLater(), all)
-            (all, bytes, extent) = ([], 0, ranges.isEmpty ? .nothing : .ranges(ranges))
+            all = []
+            bytes = 0
+            extent = ranges.isEmpty ? .nothing : .ranges(ranges)
             for edit in before { add(edit) }
         } else if all.count > 100_000 || bytes > 32 << 20 {
-            (all, extent) = ([], .nothing)
+            all = []
+            extent = .nothing
         }
     }
 

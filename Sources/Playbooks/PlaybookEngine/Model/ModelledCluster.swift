@@ -20,8 +20,8 @@ final class ModelledCluster: ClusterSource {
     struct Notes {
         /// Why the step may find something else in the run.
         var doubt: String?
-        /// Whether the step got a stand-in for a value.
-        var gaveStandIn = false
+        /// Whether the step got a placeholder for a value.
+        var gavePlaceholder = false
     }
 
     init(
@@ -29,7 +29,10 @@ final class ModelledCluster: ClusterSource {
         early: LookAhead.Ready? = nil,
         readLater: @escaping @Sendable () -> [KeyRange]
     ) {
-        (self.model, self.touched, self.uncertain, self.readLater) = (model, touched, uncertain, readLater)
+        self.model = model
+        self.touched = touched
+        self.uncertain = uncertain
+        self.readLater = readLater
         self.base = base
         self.early = early
     }
@@ -47,7 +50,7 @@ final class ModelledCluster: ClusterSource {
     }
 
     private func note(giving pairs: some Sequence<KeyValue>) {
-        if pairs.contains(where: { $0.value == StandIn.value }) { notes.withLock { $0.gaveStandIn = true } }
+        if pairs.contains(where: { $0.value == Placeholder.value }) { notes.withLock { $0.gavePlaceholder = true } }
     }
 
     func expectLive(for what: String) throws(StepFailure) { try base.expectLive(for: what) }
@@ -111,14 +114,14 @@ final class ModelledCluster: ClusterSource {
     }
 
     func get(_ request: GetRequest, maxBytes: Int?) async throws(StepFailure) -> GetResponse {
-        guard request.revision == 0 || StandIn.isRevision(request.revision) else {
+        guard request.revision == 0 || Placeholder.isRevision(request.revision) else {
             return try await history(at: [request.revision]) { () async throws(StepFailure) in
                 try await base.get(request, maxBytes: maxBytes)
             }
         }
         note(reading: request.range)
         var request = request
-        request.revision = StandIn.real(request.revision)
+        request.revision = Placeholder.real(request.revision)
         let isChanged = model.keys.changes(request.range)
         if isChanged, !request.isPlain { doubt("it sorts or filters keys that an earlier step changes") }
         var response =
@@ -135,7 +138,7 @@ final class ModelledCluster: ClusterSource {
 
     private func header(_ real: ResponseHeader) -> ResponseHeader {
         var header = real
-        if !model.keys.isEmpty { header.revision &+= StandIn.revision }
+        if !model.keys.isEmpty { header.revision &+= Placeholder.revision }
         return header
     }
 
@@ -179,7 +182,8 @@ final class ModelledCluster: ClusterSource {
             }
         }
         if header == nil {
-            (page.range, page.countOnly) = (.key(request.range.key), true)
+            page.range = .key(request.range.key)
+            page.countOnly = true
             header = try await base.get(page, maxBytes: nil).header
         }
         if request.keysOnly { for index in own.indices { own[index].value = [] } }
@@ -250,15 +254,15 @@ final class ModelledCluster: ClusterSource {
         var pairs = found.keyValues
         switch compare.operand {
         case .value(let value):
-            if pairs.contains(where: { $0.value == StandIn.value }) {
-                doubt("it compares a value that is \(StandIn.words)")
+            if pairs.contains(where: { $0.value == Placeholder.value }) {
+                doubt("it compares a value that is \(Placeholder.words)")
             }
             for index in pairs.indices where !model.keys.covers(pairs[index].key) {
                 if ![.equal, .notEqual].contains(compare.relation) { try base.expectLive(for: "values") }
                 pairs[index] = base.comparable(pairs[index], with: value)
             }
         case .createRevision(let revision), .modRevision(let revision):
-            if revision > found.header.revision { doubt("it compares a revision that is \(StandIn.words)") }
+            if revision > found.header.revision { doubt("it compares a revision that is \(Placeholder.words)") }
         case .version, .lease: break
         }
         return compare.holds(for: pairs)
@@ -319,10 +323,18 @@ extension Compare {
     func holds(for pairs: [KeyValue]) -> Bool {
         let (field, number): (KeyPath<KeyValue, Int64>, Int64)
         switch operand {
-        case .version(let wanted): (field, number) = (\.version, wanted)
-        case .createRevision(let wanted): (field, number) = (\.createRevision, wanted)
-        case .modRevision(let wanted): (field, number) = (\.modRevision, wanted)
-        case .lease(let wanted): (field, number) = (\.lease, wanted)
+        case .version(let wanted):
+            field = \.version
+            number = wanted
+        case .createRevision(let wanted):
+            field = \.createRevision
+            number = wanted
+        case .modRevision(let wanted):
+            field = \.modRevision
+            number = wanted
+        case .lease(let wanted):
+            field = \.lease
+            number = wanted
         case .value(let value):
             return !pairs.isEmpty
                 && pairs.allSatisfy {

@@ -3,7 +3,7 @@ import ClusterReading
 import PlaybookLanguage
 import PlaybookRecord
 
-/// The patience of a run that begins by waiting for its cluster, with `wait-for` or with a check that has `retry`.
+/// The timeout of a run that begins by waiting for its cluster, with `wait-for` or with a check that has `retry`.
 ///
 /// A plan needs the cluster, so that wait has to start before the plan.
 struct FirstContact {

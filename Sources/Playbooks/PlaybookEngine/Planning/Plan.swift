@@ -105,8 +105,8 @@ package struct PlannedStep: Sendable {
     var confirmedLater: Set<String> = []
     /// The password of its `as:`; nil if it has none, if it is skipped, or if the reference is not known yet.
     var password: SecretReference?
-    /// Whether it was predicted with stand-ins for some of its values.
-    var hasStandIns = false
+    /// Whether it was predicted with placeholders for some of its values.
+    var hasPlaceholders = false
     /// What `--show-new-values` would show of its effects, by their ids. Only kept if old values may have to be hidden.
     var diffsOfNewValues: [String: [String]] = [:]
     /// The secrets in the values that only the run can put together.

@@ -44,7 +44,7 @@ package struct PlanSimulation: Sendable {
         let label = urls.first ?? "a new member"
         added += 1
         var member = MemberView(
-            id: UInt64(StandIn.id(added)), peerURLs: urls, isLearner: learner, problem: "it has not been started")
+            id: UInt64(Placeholder.id(added)), peerURLs: urls, isLearner: learner, problem: "it has not been started")
         member.intendedName = name
         guard !learner else {
             view.members.append(member)
@@ -63,7 +63,9 @@ package struct PlanSimulation: Sendable {
         guard let index = view.members.lastIndex(where: { !$0.isStarted && $0.intendedName ?? name == name })
         else { return nil }
         let inStep = view.statusInStep
-        (view.members[index].name, view.members[index].status, view.members[index].problem) = (name, inStep, nil)
+        view.members[index].name = name
+        view.members[index].status = inStep
+        view.members[index].problem = nil
         return nil
     }
 

@@ -15,7 +15,8 @@ extension Planner {
         let doubt = uncertainties.first ?? (possible.isEmpty ? nil : "the block may fail partway through")
         var outputs = possible.isEmpty ? knownOutputs(of: ready, action) : [:]
         let followsChanges = changes.touched.step(touching: action.reads(in: view)) != nil
-        (planned.record.status, planned.record.doubt) = (doubt == nil ? .planned : .may, doubt)
+        planned.record.status = doubt == nil ? .planned : .may
+        planned.record.doubt = doubt
         planned.record.notes = notes(around: step) + ready.notes + action.secretValues.warnings
         let further = doubt == nil ? [] : effectsAfterUnknownStep(of: ready, besides: ready.effects + possible)
         planned.record.changed = (ready.effects + possible + further).contains { $0.change.facts.kind != .file }
@@ -48,7 +49,7 @@ extension Planner {
         for name in ["healthy", "members", "disarmed", "sources"] where possible.isEmpty {
             outputs[name] = ready.outputs[name]
         }
-        if model.hasNewIDs || !model.keys.isEmpty { outputs = outputs.filter { !StandIn.isIn($0.value) } }
+        if model.hasNewIDs || !model.keys.isEmpty { outputs = outputs.filter { !Placeholder.isIn($0.value) } }
         planned.record.outputs = RecordedOutput.list(outputs, showingValues: step.showsValues)
     }
 
@@ -73,7 +74,7 @@ extension Planner {
         }
         let isEstimate = model.isComplete && changes.touched.step(touching: estimated) != nil
         return ready.outputs.filter { name, value in
-            if case .integer(let number) = value, StandIn.isRevision(number), !model.keys.isEmpty { return false }
+            if case .integer(let number) = value, Placeholder.isRevision(number), !model.keys.isEmpty { return false }
             return !(moves && (action as? any HasMomentaryOutputs)?.outputsOfTheMoment.contains(name) == true)
                 && (!isEstimate || ["changed", "id", "name"].contains(name))
         }
@@ -115,7 +116,7 @@ extension Planner {
     private func diff(of effect: Effect, in step: PlaybookStep, showing shown: ShownValues) -> [String]? {
         let lines = shownValues(of: effect, in: step, asked: shown)
             .diff(of: effect, hasOldValues: configuration.cluster.recorded == nil, configuration.host.redact)
-        return model.hasNewIDs ? lines?.map(StandIn.shown) : lines
+        return model.hasNewIDs ? lines?.map(Placeholder.shown) : lines
     }
 
     /// The members and alarms after the steps so far.
@@ -127,10 +128,14 @@ extension Planner {
     ) {
         var effect = effect
         if let doubt = planned.record.doubt { effect.certainty = .may(doubt) }
-        let isStandIn = effect.contents.new == StandIn.value
-        let reason = effect.value == nil || isStandIn ? nil : openValue
-        if isStandIn || reason != nil { (effect.value, effect.contents.new, effect.contents.old) = (nil, nil, nil) }
-        if effect.contents.old == StandIn.value { effect.contents.old = nil }
+        let isPlaceholder = effect.contents.new == Placeholder.value
+        let reason = effect.value == nil || isPlaceholder ? nil : openValue
+        if isPlaceholder || reason != nil {
+            effect.value = nil
+            effect.contents.new = nil
+            effect.contents.old = nil
+        }
+        if effect.contents.old == Placeholder.value { effect.contents.old = nil }
         if let note = reason.map({ StepNote($0) }), !planned.record.notes.contains(note) {
             planned.record.notes.append(note)
         }
@@ -139,7 +144,7 @@ extension Planner {
         var record = EffectRecord(
             effect, kind: severity.kind(of: effect), outcome: refusal == nil ? .planned : .refused)
         // The later of the two is the last to be compacted.
-        record.reviewedRevision = effect.contents.oldRevision.map { max(StandIn.real($0), view?.revision ?? 0, 1) }
+        record.reviewedRevision = effect.contents.oldRevision.map { max(Placeholder.real($0), view?.revision ?? 0, 1) }
         record.facts = ValueDigest { [effect] in effect.digestOfFacts }
         if configuration.reporting.isSaved { planned.review.effects.append(binding(of: effect, isOpen: reason != nil)) }
         record.diff = diff(of: effect, in: planned.step, showing: configuration.reporting.shownValues)

@@ -21,7 +21,8 @@ extension Planner {
             var head = PlannedStep(step, place)
             head.uncertainties = uncertainties
             head.record.status = uncertainties.isEmpty ? .planned : .may
-            (head.record.notes, head.record.doubt) = (notes(around: step), uncertainties.first)
+            head.record.notes = notes(around: step)
+            head.record.doubt = uncertainties.first
             finish(head)
             await planParts(of: step, group, place, uncertainties)
             planned[index].record.changed = planned[index...].contains(where: \.record.changed)

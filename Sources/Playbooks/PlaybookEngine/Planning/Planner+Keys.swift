@@ -22,7 +22,9 @@ extension Planner {
         guard configuration.reporting.isShown else { return }
         for (index, effect) in effects.enumerated() where effect.change.singleKey == nil {
             guard let (names, count) = await keys(of: effect, in: planned.step), !names.isEmpty else { continue }
-            planned.record.effects[index].keys = names.map { KeyText(StandIn.shown(.key(KeyText($0))).singleKey ?? $0) }
+            planned.record.effects[index].keys = names.map {
+                KeyText(Placeholder.shown(.key(KeyText($0))).singleKey ?? $0)
+            }
             planned.record.effects[index].keyCount = count
         }
         guard !configuration.reporting.shownValues.showsAllNewValues else { return }
@@ -50,7 +52,8 @@ extension Planner {
             let context = try? modelContext(of: step)
         else { return nil }
         var request = GetRequest(range)
-        (request.keysOnly, request.limit) = (true, Int64(ChangedKeys.mostNamed))
+        request.keysOnly = true
+        request.limit = Int64(ChangedKeys.mostNamed)
         return (try? await ClusterReader(context).get(request)).map { ($0.keyValues.map(\.key), Int($0.count)) }
     }
 }

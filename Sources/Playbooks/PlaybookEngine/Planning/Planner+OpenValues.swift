@@ -13,19 +13,21 @@ struct OpenValues {
 }
 
 extension Planner {
-    /// Binds a step, with stand-ins for the values that its effects do not depend on.
+    /// Binds a step, with placeholders for the values that its effects do not depend on.
     func bindOpen(_ step: PlaybookStep) throws(StepOutcome) -> (any Action, OpenValues) {
-        let standIns = (configuration.catalog.action(named: step.action) as? any AcceptsStandIns.Type)?.standIns ?? [:]
-        guard model.isComplete, configuration.client != nil || configuration.cluster.recorded != nil, !standIns.isEmpty,
+        let placeholders =
+            (configuration.catalog.action(named: step.action) as? any AcceptsPlaceholders.Type)?.placeholders ?? [:]
+        guard model.isComplete, configuration.client != nil || configuration.cluster.recorded != nil,
+            !placeholders.isEmpty,
             model.hasNewIDs || step.argumentsReadTheRun
         else { return (try bind(step), OpenValues()) }
         var open = OpenValues()
         let arguments = step.arguments.replacingFields { field in
-            guard let standIn = standIns[field.key] else { return nil }
+            guard let placeholder = placeholders[field.key] else { return nil }
             var isOpen = false
             for insertion in field.value.insertions(in: scope.current) {
                 switch insertion.result {
-                case .value(let value): isOpen = isOpen || StandIn.isIn(value)
+                case .value(let value): isOpen = isOpen || Placeholder.isIn(value)
                 // The items of a batch have no values here.
                 case .unknown(let names) where names.allSatisfy({ $0.hasPrefix("steps.") }):
                     isOpen = true
@@ -36,7 +38,7 @@ extension Planner {
             }
             guard isOpen else { return nil }
             open.exist = true
-            return standIn
+            return placeholder
         }
         return (try bind(step, arguments), open)
     }

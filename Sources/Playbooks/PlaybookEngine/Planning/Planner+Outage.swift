@@ -8,18 +8,18 @@ extension Planner {
     /// Only the plan is repeated, which reads and nothing else. So the wait cannot repeat a change, use up an event or
     /// push out a backup.
     ///
-    /// - Parameter patience: how long to go on; nil for one plan.
+    /// - Parameter timeout: how long to go on; nil for one plan.
     package static func plan(
-        _ setting: RunSetting, waitingForContact patience: PlaybookDuration?, forLock lockTimeout: PlaybookDuration?
+        _ setting: RunSetting, waitingForContact timeout: PlaybookDuration?, forLock lockTimeout: PlaybookDuration?
     ) async -> Plan {
         let start = ContinuousClock.now
         var plan = await plan(setting, waitingForLock: lockTimeout)
-        guard let patience, plan.lacksContact else { return plan }
-        let remark = "The cluster or the backup storage cannot be reached. Trying again for up to \(patience)."
+        guard let timeout, plan.lacksContact else { return plan }
+        let remark = "The cluster or the backup storage cannot be reached. Trying again for up to \(timeout)."
         setting.log.report(.remark(step: 0, remark))
         var pause = Duration.milliseconds(500)
         while plan.lacksContact {
-            let left = min(patience.duration - start.duration(to: .now), setting.host.end?.left ?? patience.duration)
+            let left = min(timeout.duration - start.duration(to: .now), setting.host.end?.left ?? timeout.duration)
             guard left > .zero, (try? await Task.sleep(for: min(pause, left), clock: .continuous)) != nil else { break }
             pause = min(pause * 2, .seconds(5))
             // They were measured during the outage.

@@ -55,9 +55,9 @@ extension Planner {
             found = Found(.failure(await withOtherSecrets(error, of: action)))
         }
         found.assumed = try expectAnswered(action, in: context)
-        let usesStandIn =
-            reader.noted.gaveStandIn && (action as? any ReadsKeys)?.needsValues(ClusterReader(context)) != false
-        found.doubt = reader.noted.doubt ?? (usesStandIn ? "it reads a value that is \(StandIn.words)" : nil)
+        let usesPlaceholder =
+            reader.noted.gavePlaceholder && (action as? any ReadsKeys)?.needsValues(ClusterReader(context)) != false
+        found.doubt = reader.noted.doubt ?? (usesPlaceholder ? "it reads a value that is \(Placeholder.words)" : nil)
         return found
     }
 

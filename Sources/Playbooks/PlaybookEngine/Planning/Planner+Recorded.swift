@@ -39,7 +39,8 @@ extension Planner {
             do throws(StepOutcome) { planned.record.notes.append(try await note(on: file, action, planned.step)) } catch
             {
                 let outcome = error.whereItRuns(planned.uncertainties ?? [])
-                (planned.record.status, planned.record.error) = (outcome.status, outcome.failure)
+                planned.record.status = outcome.status
+                planned.record.error = outcome.failure
             }
         }
         changes.unpredictedFiles.formUnion(

@@ -43,5 +43,5 @@ extension Planner {
 
 extension PlannedStep {
     /// Whether it has a prediction with all its values, which therefore names each key that gets a secret.
-    fileprivate var hasAllValues: Bool { action != nil && !hasStandIns }
+    fileprivate var hasAllValues: Bool { action != nil && !hasPlaceholders }
 }

@@ -42,10 +42,10 @@ extension Planner {
         let mayBeEqual = effects.contains { effect in
             guard case .key = effect.change else { return open.mayBeOld }
             guard let old = effect.contents.old, effect.after != nil else { return false }
-            return open.mayBeOld || old == StandIn.value && (effect.contents.new == old || step.argumentsNameRun)
+            return open.mayBeOld || old == Placeholder.value && (effect.contents.new == old || step.argumentsNameRun)
         }
         return mayBeEqual
-            ? "it changes nothing if the cluster already has the value; the value is \(StandIn.words)" : nil
+            ? "it changes nothing if the cluster already has the value; the value is \(Placeholder.words)" : nil
     }
 
     /// Why the arguments may have other values when the step runs.
@@ -176,7 +176,7 @@ extension Planner {
             argumentsMayDiffer(step)
             ?? (step.valuesNameRun ? "it contains the run's id or time" : nil)
             ?? (step.argumentsUseCluster ? "it uses the cluster's state" : nil)
-        return reason.map { "the value is \(StandIn.words): \($0)" }
+        return reason.map { "the value is \(Placeholder.words): \($0)" }
     }
 
     /// The earlier step that writes, or may write, a file that the arguments read.

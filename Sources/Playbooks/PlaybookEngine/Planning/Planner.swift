@@ -91,7 +91,8 @@ package struct Planner: PlaybookWalk {
         } else {
             for step in configuration.playbook.steps { addUnreached(step, .top) }
         }
-        (plan.steps, plan.comparison) = (planned, comparison)
+        plan.steps = planned
+        plan.comparison = comparison
         plan.stepWarnings = await missingPasswordWarnings()
         let refused = planned.first { $0.record.status == .refused && $0.record.error != nil }
         plan.refusal = refused?.record.error.map { StepFailure(.refused, $0.message, advisedAs: StepFailure($0)) }
@@ -197,7 +198,7 @@ package struct Planner: PlaybookWalk {
             try await checkLease(of: step)
             let (action, open) = if let bound = early?.action { (bound, OpenValues()) } else { try bindOpen(step) }
             bound = action
-            planned.hasStandIns = open.exist
+            planned.hasPlaceholders = open.exist
             if difference != nil { ClusterReader(try context(of: step)).reportOnce(difference, before: step) }
             if try await isOver(action, step, before) {
                 if waitsForOthers(step) { external.waitedFor = step.title }
@@ -307,7 +308,7 @@ package struct Planner: PlaybookWalk {
         if planned.record.status != .skipped { planned.password = scope.password(of: step) }
         planned.secretsOfOpenValues = secretsOfOpenValues(of: planned)
         self.planned.append(planned)
-        if model.hasNewIDs { self.planned[self.planned.count - 1].record.hideStandIns() }
+        if model.hasNewIDs { self.planned[self.planned.count - 1].record.hidePlaceholders() }
     }
 
     // MARK: One step

@@ -81,7 +81,10 @@ package struct ParsedJournal: Sendable {
         case .step(let step):
             put(step)
             // If the step did not succeed it runs again, and then needs its earlier intents.
-            if step.record.status == .succeeded { (intents[step.path], totals[step.path]) = (nil, nil) }
+            if step.record.status == .succeeded {
+                intents[step.path] = nil
+                totals[step.path] = nil
+            }
             // The outcome of a single put has no line of its own.
             guard let last = intents[step.path]?.last, last.outcomes.count == 1 else { break }
             for effect in step.record.effects where effect.outcome == .done && last.outcomes[effect.id] == .unknown {

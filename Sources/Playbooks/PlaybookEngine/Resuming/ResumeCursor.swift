@@ -32,7 +32,13 @@ package struct ResumeCursor: Sendable {
 
     /// The cursor of a new run.
     init(_ journal: (any Journal)?) {
-        (count, entries, held, unreached, left, intents, repeated) = (0, [:], [], [:], 0, [:], [:])
+        count = 0
+        entries = [:]
+        held = []
+        unreached = [:]
+        left = 0
+        intents = [:]
+        repeated = [:]
         totals = [:]
         self.journal = journal
     }
@@ -211,7 +217,8 @@ extension StepFailure {
     /// Restores the failure from its record.
     init(_ record: FailureRecord) {
         self.init(Kind(rawValue: record.kind) ?? .failed, record.message, help: record.help, next: record.next)
-        (cause, remedy) = (record.cause, record.remedy)
+        cause = record.cause
+        remedy = record.remedy
     }
 
     fileprivate static func otherCourse(_ there: StepPath, _ here: StepPath) -> StepFailure {

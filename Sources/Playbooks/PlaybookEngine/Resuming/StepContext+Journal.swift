@@ -5,7 +5,7 @@ import Synchronization
 import SystemTools
 
 /// What a step writes to the journal: an intent before each changing call, and the outcome after it.
-extension Performer {
+extension ChangeExecutor {
     /// Writes the intent before a call.
     ///
     /// - Throws: `journal` if it cannot be written; the call must not be made then. A leading snapshot needs no journal.
@@ -23,7 +23,9 @@ extension Performer {
                 ? [:]
                 : predictedOutputs.values.mapValues { JournalValue($0, showingValues: context.demand.showsValues) })
         intent.repeatsOutputs = repeatsOutputs ? true : nil
-        (intent.quorum, intent.after, intent.keys) = (margin, context.log.newestRevision, keys)
+        intent.quorum = margin
+        intent.after = context.log.newestRevision
+        intent.keys = keys
         do throws(FileProblem) {
             let durably = !isIdempotent || effects.needSync
             try await step.journal?.write(.intent(intent), durably: durably)

@@ -5,7 +5,7 @@ import SystemTools
 
 /// The calls that change a cluster. `EtcdClient` describes each of them.
 ///
-/// Only the engine can create this client, and ``Performer`` lends it for one change. It cannot be copied, so the
+/// Only the engine can create this client, and ``ChangeExecutor`` lends it for one change. It cannot be copied, so the
 /// compiler rejects an action that returns it, stores it, or hands it to a task that outlives the change. Swift 6.3
 /// crashes on the last of these mistakes, unless the closure spells out the type of its parameter.
 package struct ChangingClient: ~Copyable {

@@ -74,7 +74,7 @@ struct ClosingCheck {
         let offersRecovery = { (remedy: Remedy?) in remedy?.command == Remedy.noSpace.command }
         guard configuration.need != .members, !configuration.reporting.isRehearsal, let client = configuration.client,
             let start, offersRecovery(record.error?.remedy) || entries.contains(where: { offersRecovery($0.remedy) }),
-            let view = try? await ClusterObserver(client, patience: Self.patience(after: start)).observe(peers: true)
+            let view = try? await ClusterObserver(client, timeout: Self.timeout(after: start)).observe(peers: true)
         else { return }
         let first = ClusterAssessment(view).remedy(for: .noSpaceAlarm)
         guard first.command == nil else { return }
@@ -141,7 +141,7 @@ struct ClosingCheck {
         let suspects = ClusterAssessment(view, hasAskedPeers: hasAskedPeers).unsteadyMembers
         if !suspects.isEmpty {
             try? await Task.sleep(until: startTime + Self.interval, clock: .continuous)
-            let observer = ClusterObserver(client, patience: Self.patience(after: start), need: configuration.need)
+            let observer = ClusterObserver(client, timeout: Self.timeout(after: start), need: configuration.need)
             view = (try? await observer.observe(peers: hasAskedPeers)) ?? start
             guard !Task.isCancelled else { return Ending() }
         }
@@ -153,7 +153,7 @@ struct ClosingCheck {
         do throws(StepFailure) {
             let (observed, confirmed) = try await observe(client, start)
             var view = await withoutNewLearners(observed, start)
-            await ClusterObserver(client, patience: Self.patience(after: view)).addCertificates(to: &view)
+            await ClusterObserver(client, timeout: Self.timeout(after: view)).addCertificates(to: &view)
             // Links are tested before a change of members, and no run repairs one.
             for (index, member) in view.members.enumerated() {
                 view.members[index].missingLinks.formUnion(start.member(member.id)?.missingLinks ?? [])
@@ -186,7 +186,7 @@ struct ClosingCheck {
         var patient = ClusterObserver(client)
         patient.readsMissingQuotas = true
         var hasty = patient
-        hasty.patience = Self.patience(after: start)
+        hasty.timeout = Self.timeout(after: start)
         var time = ContinuousClock.now
         var view: ClusterView
         if let first = try? await hasty.observe(peers: true), !hasLostLink(first, start) {
@@ -215,7 +215,7 @@ struct ClosingCheck {
         return (try await (isSure ? hasty : patient).observe(peers: true), failing)
     }
 
-    private static func patience(after view: ClusterView) -> Duration {
+    private static func timeout(after view: ClusterView) -> Duration {
         .milliseconds(1_500) + (view.members.compactMap(\.status?.latency).max() ?? .zero) * 2
     }
 

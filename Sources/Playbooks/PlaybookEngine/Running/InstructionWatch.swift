@@ -33,7 +33,7 @@ package struct InstructionWatch: Sendable {
     }
 
     /// How long trouble must last before it is reported. After a leader stops, the others need a moment to elect a new one.
-    private static func patience(with failing: [MemberView]) -> Duration {
+    private static func timeout(with failing: [MemberView]) -> Duration {
         failing.allSatisfy(\.isReachable) ? .seconds(5) : .seconds(1)
     }
 
@@ -67,7 +67,8 @@ package struct InstructionWatch: Sendable {
         }
         let failing = seen == nil ? others : others.filter { !$0.isWorking }
         guard !failing.isEmpty else {
-            (trouble, reported) = (nil, nil)
+            trouble = nil
+            reported = nil
             guard !isGiven else { return nil }
             isGiven = true
             return .instruction(note: outage)
@@ -77,7 +78,7 @@ package struct InstructionWatch: Sendable {
         trouble = now
         if before == nil { troubleSince = time }
         guard before == now, reported != now, let troubleSince,
-            troubleSince.duration(to: time) >= Self.patience(with: failing)
+            troubleSince.duration(to: time) >= Self.timeout(with: failing)
         else { return nil }
         reported = now
         isGiven = false

@@ -84,7 +84,7 @@ extension Planner {
                 throw changes.uncertain.step(touching: [.lease(id.text)]) == nil
                     ? .failed(problem) : .undetermined(problem)
             }
-            if StandIn.isID(id.id), model.leases[id.id] == 0, changes.uncertain.step(touching: [.leases]) == nil {
+            if Placeholder.isID(id.id), model.leases[id.id] == 0, changes.uncertain.step(touching: [.leases]) == nil {
                 throw .failed("an earlier step revokes the lease that should be kept alive")
             }
             guard model.leases[id.id] == nil else { return }
@@ -115,7 +115,7 @@ extension Planner {
     /// The note about the lease that is kept alive.
     func keptAlive(during step: PlaybookStep) -> [StepNote] {
         guard let lease = step.keptLease else { return [] }
-        guard case .bound(let id) = lease.bind(in: scope.current), !StandIn.isID(id.id) else {
+        guard case .bound(let id) = lease.bind(in: scope.current), !Placeholder.isID(id.id) else {
             return ["keeps a lease alive while it runs"]
         }
         return ["keeps lease \(id.text) alive while it runs"]

@@ -83,7 +83,7 @@ package final class LeaseRenewals: Sendable {
     }
 }
 
-extension Performer {
+extension ChangeExecutor {
     /// Runs `work`, and meanwhile renews the leases that it names. At its end, each of them has its full time to live.
     ///
     /// - Throws: `conflict` if one of these leases has ended, so that its keys are gone. `work` is cancelled then.

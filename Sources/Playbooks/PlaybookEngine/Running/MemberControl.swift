@@ -47,7 +47,9 @@ package struct CopiedMember: Sendable {
         dataDirectory: String, stop: @escaping @Sendable () async -> Void,
         start: @escaping @Sendable () async -> String?
     ) {
-        (self.dataDirectory, self.stop, self.start) = (dataDirectory, stop, start)
+        self.dataDirectory = dataDirectory
+        self.stop = stop
+        self.start = start
     }
 }
 
@@ -145,7 +147,7 @@ extension ClusterReader {
     package func copy(named name: String) -> CopiedMember? { context.run.host.control?.copy(named: name) }
 }
 
-extension Performer {
+extension ChangeExecutor {
     /// Starts the command of an effect. Only the call of ``perform(_:seen:_:)`` may do that.
     package func start(
         _ words: [String], for member: String, variables: [String: String] = [:], isBuiltIn: Bool = false

@@ -28,7 +28,8 @@ extension RunConfiguration {
     /// The state of the cluster, with the names that the operator has for it.
     func record(of view: ClusterView) -> ClusterRecord {
         var record = ClusterRecord(view)
-        (record.context, record.statefulSet) = (cluster.context, client?.statefulSet?.name.description)
+        record.context = cluster.context
+        record.statefulSet = client?.statefulSet?.name.description
         record.endpoints = client?.endpoints.map(\.description)
         return record
     }
@@ -54,7 +55,8 @@ extension MemberRecord {
             role: role,
             isHealthy: member.isHealthy, version: member.version,
             problem: member.isHealthy ? nil : member.healthProblem + member.peersWord)
-        (isReachable, worksOutOfReach) = (member.isReachable, view.worksOutOfReach(member))
+        isReachable = member.isReachable
+        worksOutOfReach = view.worksOutOfReach(member)
         if problem != nil { urls = member.knownURLs }
         alarms = view.alarms.filter { $0.member == member.id }.map { "\($0.name)" }
         certificateExpires = member.certificateExpires

@@ -88,7 +88,8 @@ package final class RunLog: Sendable {
                 return share
             }
             var part = share("a part of")
-            (part.id, part.outcome) = (effect.id + ":part", .done)
+            part.id = effect.id + ":part"
+            part.outcome = .done
             return [part, share("the rest of")]
         }
 

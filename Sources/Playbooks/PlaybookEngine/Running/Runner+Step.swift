@@ -9,7 +9,7 @@ import YAMLSyntax
 /// Runs one step, and records how it has ended. ``StepAttempts`` adds the timeout and the retries.
 extension Runner {
     func reasonToLeaveOut(_ step: PlaybookStep) -> String? {
-        configuration.selection.leftOut[step.number] ?? locking.reasonToLeave(step)
+        configuration.selection.leftOut[step.number] ?? locking.skipReason(step)
     }
 
     /// Runs an action, or uses the result that it had before the run was interrupted.

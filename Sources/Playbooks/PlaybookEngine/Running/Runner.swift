@@ -102,7 +102,8 @@ package struct Runner: PlaybookWalk {
         await runner.logInAsBefore()
         // This plan is not run. It only shows whether the run may continue.
         let left = await Planner.plan(setting)
-        (plan.view, plan.quorum) = (left.view, left.quorum)
+        plan.view = left.view
+        plan.quorum = left.quorum
         plan.observed = left.observed
         plan.difference = left.difference
         plan.failure = otherCluster(left.view, configuration) ?? left.failure ?? left.refusal

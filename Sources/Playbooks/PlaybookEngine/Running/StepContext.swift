@@ -4,7 +4,7 @@ import EtcdClient
 import PlaybookLanguage
 package import PlaybookRecord
 
-/// Everything that the engine knows about one step. An action sees it only through ``ClusterReader`` and ``Performer``.
+/// Everything that the engine knows about one step. An action sees it only through ``ClusterReader`` and ``ChangeExecutor``.
 package struct StepContext: Sendable {
     let run: RunConfiguration
     /// The step's number, counted from 1.

@@ -25,9 +25,9 @@ extension RecordedState {
     /// - Throws: `file`, with the place of the first mistake.
     package init(_ bytes: [UInt8], name: String) throws(StepFailure) {
         var options = YAMLOptions.strict
-        (options.limits.bytes, options.limits.nodes, options.seesTypography) = (
-            Self.largestFile, 40 * Self.mostKeys, false
-        )
+        options.limits.bytes = Self.largestFile
+        options.limits.nodes = 40 * Self.mostKeys
+        options.seesTypography = false
         let document = YAMLDocument.parse(bytes, name: name, options: options)
         if let problem = document.problems.first {
             throw StepFailure(.file, "\(name):\(problem.range.start.line): \(problem.message)")
@@ -57,8 +57,10 @@ extension RecordedState {
 
     private init(_ top: StateField) throws(StepFailure) {
         self.init(recorded: try top.need("recorded").time, revision: try top.need("revision").count)
-        (context, oldestRevision) = (try top["context"]?.text, try top["oldest-revision"]?.count)
-        (keyCount, keyBytes) = (try top["key-count"]?.count, try top["key-bytes"]?.size)
+        context = try top["context"]?.text
+        oldestRevision = try top["oldest-revision"]?.count
+        keyCount = try top["key-count"]?.count
+        keyBytes = try top["key-bytes"]?.size
         servesKubernetes = try top["kubernetes"]?.bool
         if let auth = top["auth"] { access = try Self.access(auth.having(["enabled", "users", "roles"])) }
         if let list = top["leases"] {
@@ -197,7 +199,11 @@ private struct StateField {
     let name: String
     let file: String
 
-    init(_ node: Node, _ name: String, file: String) { (self.node, self.name, self.file) = (node, name, file) }
+    init(_ node: Node, _ name: String, file: String) {
+        self.node = node
+        self.name = name
+        self.file = file
+    }
 
     func mistake(_ text: String) -> StepFailure {
         StepFailure(.file, "\(file):\(node.range.start.line): \(name) \(text)")

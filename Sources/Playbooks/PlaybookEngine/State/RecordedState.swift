@@ -26,7 +26,10 @@ package struct RecordedState: Sendable, Equatable {
     /// In the order of their names.
     package var keys: [Key] = []
 
-    package init(recorded: Timestamp, revision: Int64) { (self.recorded, self.revision) = (recorded, revision) }
+    package init(recorded: Timestamp, revision: Int64) {
+        self.recorded = recorded
+        self.revision = revision
+    }
 
     /// A key with the size and the digest of its value.
     package struct Key: Sendable, Equatable {
@@ -36,7 +39,11 @@ package struct RecordedState: Sendable, Equatable {
         /// SHA-256, in hexadecimal.
         var digest: String
 
-        init(_ pair: KeyValue, size: Int, digest: String) { (self.pair, self.size, self.digest) = (pair, size, digest) }
+        init(_ pair: KeyValue, size: Int, digest: String) {
+            self.pair = pair
+            self.size = size
+            self.digest = digest
+        }
 
         package init(_ pair: KeyValue) {
             self.init(pair, size: pair.value.count, digest: SHA256Hasher.hash(pair.value).hexadecimal)

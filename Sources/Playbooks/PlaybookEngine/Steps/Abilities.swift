@@ -127,9 +127,9 @@ package protocol HasMomentaryOutputs: Action {
 }
 
 /// An action that can be planned before all of its arguments are known.
-package protocol AcceptsStandIns: Action {
+package protocol AcceptsPlaceholders: Action {
     /// The arguments without whose values a plan can still predict the step, each with a text to use instead.
-    static var standIns: [String: String] { get }
+    static var placeholders: [String: String] { get }
 }
 
 /// An action whose loops can have the argument `batch`.

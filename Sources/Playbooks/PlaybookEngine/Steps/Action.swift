@@ -8,7 +8,7 @@ package import YAMLSyntax
 /// phases: observe, predict, act and verify.
 ///
 /// `plan` uses the first two phases, `run` all four, through the same generic function, so that a plan and its run
-/// cannot differ. An action neither chooses guards nor writes the journal; ``Performer`` does both.
+/// cannot differ. An action neither chooses guards nor writes the journal; ``ChangeExecutor`` does both.
 package protocol Action: ArgumentSet {
     /// The data that was read to plan the step.
     associatedtype Observation: Sendable
@@ -61,9 +61,9 @@ package protocol Action: ArgumentSet {
     func predictAttempt(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs>
     /// The changes that are not predicted, but needed if earlier steps of the plan leave work for them.
     func possibleEffects(_ seen: Observation, after earlier: EarlierSteps) -> [Effect]
-    /// Makes the changes, each through `performer`.
+    /// Makes the changes, each through `executor`.
     func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs
     /// Reads the result back; returns how the cluster differs from the prediction, in words.
     func verify(
@@ -102,7 +102,7 @@ extension Action {
     }
 
     package func act(
-        _ seen: Observation, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs { prediction.outputs }
 
     package func verify(

@@ -103,14 +103,14 @@ extension Action {
             let current = if let plan { plan } else { try await self.plan(in: context) }
             result = StepResult(effects: current.effects, outputs: current.outputs, notes: current.notes)
             try context.expectPinned(current.effects)
-            // These are checked together, so that a step does not stop halfway. The performer checks all others.
+            // These are checked together, so that a step does not stop halfway. The executor checks all others.
             try await context.review.approval?.expect(current, in: context)
             isBegun = true
-            let performer = Performer(context, isIdempotent: Self.isIdempotent, predicting: current.outputs)
-            let outputs = try await act(current.seen, current.prediction, through: performer)
+            let executor = ChangeExecutor(context, isIdempotent: Self.isIdempotent, predicting: current.outputs)
+            let outputs = try await act(current.seen, current.prediction, through: executor)
             result.outputs = outputs.known
             isDone = true
-            if !performer.isProven.isSet {
+            if !executor.isProven.isSet {
                 result.notes += try await readBack(current.prediction, outputs, context).asNotes
             }
         } catch {

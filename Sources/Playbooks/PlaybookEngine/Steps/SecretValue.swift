@@ -59,10 +59,12 @@ extension [SecretValue] {
 }
 
 extension KeyContent {
-    /// The bytes; a stand-in where no secret is read, which is in checks and in a plan without the cluster.
+    /// The bytes; a placeholder where no secret is read, which is in checks and in a plan without the cluster.
     ///
-    /// The stand-in for a missing secret is another one, so that it is never taken for the value that a key has.
-    package var bytesOrStandIn: [UInt8] { bytes ?? (missingSecrets.isEmpty ? StandIn.value : StandIn.value + [0]) }
+    /// The placeholder for a missing secret is another one, so that it is never taken for the value that a key has.
+    package var bytesOrPlaceholder: [UInt8] {
+        bytes ?? (missingSecrets.isEmpty ? Placeholder.value : Placeholder.value + [0])
+    }
 }
 
 extension Secret {

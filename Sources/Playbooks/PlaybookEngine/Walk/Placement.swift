@@ -74,7 +74,8 @@ struct Placement: Sendable {
             inner.time = nil
             inner.leases = []
             inner.comesAlways = true
-            (inner.keepsFinished, inner.isCleanedUp) = (keepsFinished || isCleanedUp, false)
+            inner.keepsFinished = keepsFinished || isCleanedUp
+            inner.isCleanedUp = false
         }
         return inner
     }

@@ -72,7 +72,7 @@ struct OneChange: EtcdTransport {
 }
 
 @Suite("Tests without a server")
-struct StandInExamples {
+struct PlaceholderExamples {
     @Test("A change is told")
     func change() async throws {
         let client = try EtcdClient(EtcdConfiguration(url: "http://nowhere:2379"), over: OneChange())

@@ -31,7 +31,8 @@ extension ChangingClusters {
         /// Logs in at the first member, and calls each of the others at once.
         private static func callAll(_ members: [ClusterMember]) async throws {
             var configuration = OnClusters.configuration(members.map(\.clientURL))
-            (configuration.username, configuration.password) = ("root", "secret")
+            configuration.username = "root"
+            configuration.password = "secret"
             try await withEtcdClient(configuration) { client in
                 try await client.put(PutRequest(key: "a", value: "x"))
                 for member in members.dropFirst() {

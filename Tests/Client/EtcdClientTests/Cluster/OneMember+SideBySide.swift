@@ -9,8 +9,10 @@ extension OnClusters.OneMember {
         let endpoint = try EtcdEndpoint(TestCluster.of(.lane).endpoints[0])
         var configuration = OnClusters.configuration(try TestCluster.of(.lane).endpoints)
         // What libcurl has forgotten to look at, it finds only when one of these times is over.
-        (configuration.dialTimeout, configuration.requestTimeout) = (.manyHours, .manyHours)
-        (configuration.dialKeepAliveTime, configuration.dialKeepAliveTimeout) = (.manyHours, .manyHours)
+        configuration.dialTimeout = .manyHours
+        configuration.requestTimeout = .manyHours
+        configuration.dialKeepAliveTime = .manyHours
+        configuration.dialKeepAliveTimeout = .manyHours
         try await withEtcdClient(configuration) { client in
             for _ in 0..<400 {
                 _ = try await client.status(of: endpoint)

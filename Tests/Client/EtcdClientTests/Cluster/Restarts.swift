@@ -101,7 +101,8 @@ extension ChangingClusters {
 
     private static let quickMember: ClusterOptions = {
         var options = ClusterOptions.one
-        (options.heartbeat, options.election) = (.milliseconds(10), .milliseconds(100))
+        options.heartbeat = .milliseconds(10)
+        options.election = .milliseconds(100)
         return options
     }()
 }

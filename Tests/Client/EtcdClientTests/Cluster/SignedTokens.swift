@@ -22,7 +22,8 @@ extension ChangingClusters {
                     try await client.userGrantRole("root", role: "root")
                     try await client.authEnable()
                 }
-                (configuration.username, configuration.password) = ("root", "secret")
+                configuration.username = "root"
+                configuration.password = "secret"
                 try await withEtcdClient(configuration) { admin in
                     try await withEtcdClient(configuration) { client in
                         try await Self.expectAllWork(client, whileChangedBy: admin)

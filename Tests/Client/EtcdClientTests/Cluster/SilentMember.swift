@@ -12,7 +12,8 @@ extension OnClusters {
             defer { proxy.stop() }
             var configuration = OnClusters.configuration([proxy.url])
             configuration.requestTimeout = .manyHours
-            (configuration.dialKeepAliveTime, configuration.dialKeepAliveTimeout) = (.seconds(1), .seconds(1))
+            configuration.dialKeepAliveTime = .seconds(1)
+            configuration.dialKeepAliveTimeout = .seconds(1)
             let reads: [(String, @Sendable (EtcdClient, EtcdEndpoint) async throws -> Void)] = [
                 ("status", { client, member in _ = try await client.status(of: member) }),
                 ("hash kv", { client, member in _ = try await client.hashKV(of: member) }),

@@ -52,7 +52,8 @@ extension OnClusters.OneMember {
     @Test("A watch is told where what comes next is larger than it takes")
     func tooLarge() async throws {
         var configuration = OnClusters.configuration(try TestCluster.of(.lane).endpoints)
-        (configuration.maxCallSendMsgSize, configuration.maxCallRecvMsgSize) = (256 << 10, 256 << 10)
+        configuration.maxCallSendMsgSize = 256 << 10
+        configuration.maxCallRecvMsgSize = 256 << 10
         let key = [UInt8](OnClusters.uniquePrefix().utf8)
         try await OnClusters.withClient(of: .lane) { writer in
             try await withEtcdClient(configuration) { client in

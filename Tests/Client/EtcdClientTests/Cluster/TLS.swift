@@ -215,7 +215,8 @@ extension OnClusters {
                     try await client.put(PutRequest(key: "alice/a", value: "y"))
                 }
                 var loggedIn = asAlice
-                (loggedIn.username, loggedIn.password) = ("root", "secret")
+                loggedIn.username = "root"
+                loggedIn.password = "secret"
                 try await withEtcdClient(loggedIn) { try await $0.put(PutRequest(key: "bob", value: "x")) }
                 try await root.authDisable()
                 for user in ["alice", "root"] { try await root.userDelete(user) }

@@ -66,7 +66,8 @@ extension StreamsOnClusters {
             try await TestCluster.alone(.lane) { cluster in
                 let key = OnClusters.uniquePrefix()
                 var configuration = OnClusters.configuration(cluster.endpoints)
-                (configuration.dialKeepAliveTime, configuration.dialKeepAliveTimeout) = (.seconds(2), .seconds(2))
+                configuration.dialKeepAliveTime = .seconds(2)
+                configuration.dialKeepAliveTimeout = .seconds(2)
                 // The writer has its own client: on a busy machine, a member can be silent for two seconds.
                 var patient = OnClusters.configuration([cluster.members[2].clientURL])
                 patient.dialKeepAliveTimeout = .seconds(30)

@@ -84,7 +84,8 @@ extension OnClusters.Auth {
             try await Self.addUser("reader", [keys], root)
             let proxy = try FaultProxy(to: try TestCluster.of(.lane).endpoints[0])
             var configuration = OnClusters.configuration([proxy.url])
-            (configuration.username, configuration.password) = ("reader", Self.password)
+            configuration.username = "reader"
+            configuration.password = Self.password
             try await withEtcdClient(configuration) { client in
                 try await client.watch(WatchRequest(.prefix("lost/"), createdNotify: true)) { watch in
                     _ = try await watch.next()

@@ -44,7 +44,8 @@ struct HistoryRun: Sendable {
     private func client(_ endpoints: [String]) throws -> EtcdClient {
         var configuration = OnClusters.configuration(endpoints)
         configuration.requestTimeout = .seconds(10)
-        (configuration.dialKeepAliveTime, configuration.dialKeepAliveTimeout) = (.seconds(2), .seconds(2))
+        configuration.dialKeepAliveTime = .seconds(2)
+        configuration.dialKeepAliveTimeout = .seconds(2)
         return try EtcdClient(configuration)
     }
 

@@ -37,7 +37,13 @@ struct ConfigurationTests {
         ("max-unary-retries is negative", { $0.maxUnaryRetries = -1 }),
         ("backoff-jitter-fraction", { $0.backoffJitterFraction = 1.5 }),
         ("discovery-srv", { $0.discoverySRV = "example.com" }),
-        ("zero byte", { ($0.username, $0.password) = ("root", "hunter2\0") }),
+        (
+            "zero byte",
+            {
+                $0.username = "root"
+                $0.password = "hunter2\0"
+            }
+        ),
         ("line break", { $0.token = "hunter2\r\nx: y" }),
     ]
 
@@ -91,7 +97,8 @@ struct ConfigurationTests {
         configuration.serverName = "other.example"
         #expect(configuration.warnings.count == 2)
         configuration.endpoints = ["http://etcd.example:2379"]
-        (configuration.username, configuration.password) = ("root", "hunter2")
+        configuration.username = "root"
+        configuration.password = "hunter2"
         #expect(configuration.warnings.count == 2)
         #expect(!configuration.warnings.joined().contains("hunter2"))
     }
@@ -99,8 +106,10 @@ struct ConfigurationTests {
     @Test("Secrets appear in no description, dump or mirror")
     func keepsSecrets() {
         var configuration = EtcdConfiguration(endpoints: ["http://a:1"])
-        (configuration.username, configuration.password) = ("root", "hunter2")
-        (configuration.token, configuration.keyPassword) = ("hunter2", "hunter2")
+        configuration.username = "root"
+        configuration.password = "hunter2"
+        configuration.token = "hunter2"
+        configuration.keyPassword = "hunter2"
         let values: [Any] = [
             configuration, EtcdConfiguration.Credentials.user(name: "root", password: "hunter2"),
             EtcdConfiguration.Credentials.token("hunter2"),

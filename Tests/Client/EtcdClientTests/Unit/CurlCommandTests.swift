@@ -41,7 +41,8 @@ struct CurlCommandTests {
     @Test("Secrets are left out: passwords, the token, and what callers put into headers")
     func secrets() async throws {
         let client = try client {
-            ($0.username, $0.password) = ("root", "hunter2")
+            $0.username = "root"
+            $0.password = "hunter2"
             $0.extraHeaders = [("x-api-key", "hunter2"), ("authorization", "Basic hunter2")]
         }
         defer { client.close() }

@@ -307,8 +307,12 @@ struct CustomTransportTests {
     func messages() throws {
         var get = GetRequest(.prefix("a/"))
         get.sort = GetRequest.Sort(.modRevision, .descending)
-        (get.limit, get.revision, get.minModRevision, get.maxCreateRevision) = (3, 4, 5, 6)
-        (get.serializable, get.keysOnly) = (true, true)
+        get.limit = 3
+        get.revision = 4
+        get.minModRevision = 5
+        get.maxCreateRevision = 6
+        get.serializable = true
+        get.keysOnly = true
         #expect(try GetRequest(serialized: get.serialized) == get)
         var put = PutRequest(key: "a", value: "1", lease: 7)
         put.returnsPrevious = true

@@ -134,7 +134,10 @@ struct FailoverLogicTests {
     @Test("Cancelling a call that pauses ends it at once")
     func cancelsPauses() async throws {
         let transport = FakeTransport { _, _ throws(RPCError) in throw .refusedConnection }
-        let client = try transport.client("a") { ($0.backoffWaitBetween, $0.requestTimeout) = (.manyHours, nil) }
+        let client = try transport.client("a") {
+            $0.backoffWaitBetween = .manyHours
+            $0.requestTimeout = nil
+        }
         let call = Task { try await client.put(Self.write) }
         while transport.seen.isEmpty { await Task.yield() }
         call.cancel()

@@ -24,7 +24,8 @@ struct GarbageAnswerTests {
         let server = try GarbageAnswers(seed: seed)
         var configuration = EtcdConfiguration(endpoints: [server.url])
         configuration.requestTimeout = .seconds(2)
-        (configuration.username, configuration.password) = ("root", "secret")
+        configuration.username = "root"
+        configuration.password = "secret"
         try await withEtcdClient(configuration) { client in
             for call in Self.calls.prefix(4) {
                 do { try await call(client) } catch is EtcdError {}

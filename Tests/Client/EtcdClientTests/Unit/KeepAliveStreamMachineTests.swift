@@ -11,7 +11,7 @@ struct KeepAliveStreamMachineTests {
     private mutating func add(_ subscriber: Int, lease: Int64, at seconds: Double = 0, endBy: Double? = nil) {
         machine.add(
             subscriber,
-            KeepAliveSubscription(lease: lease, patience: .seconds(6), endBy: endBy.map { at($0) }), now: at(seconds))
+            KeepAliveSubscription(lease: lease, timeout: .seconds(6), endBy: endBy.map { at($0) }), now: at(seconds))
     }
 
     /// The leases that are renewed now.

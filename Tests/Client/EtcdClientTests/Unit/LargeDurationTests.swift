@@ -48,8 +48,10 @@ struct LargeDurationTests {
         let server = try GarbageAnswers(seed: 1)
         let closed = try ClosedPort()
         var configuration = EtcdConfiguration(endpoints: [closed.url, server.url])
-        (configuration.requestTimeout, configuration.dialTimeout) = (duration, duration)
-        (configuration.dialKeepAliveTime, configuration.dialKeepAliveTimeout) = (duration, duration)
+        configuration.requestTimeout = duration
+        configuration.dialTimeout = duration
+        configuration.dialKeepAliveTime = duration
+        configuration.dialKeepAliveTimeout = duration
         configuration.autoSyncInterval = duration
         configuration.circuitBreaking = CircuitBreaking(failures: 1, firstPause: duration, longestPause: duration)
         try await withEtcdClient(configuration) { client in
@@ -60,7 +62,10 @@ struct LargeDurationTests {
     @Test("So may the pause between two attempts", arguments: durations.filter { $0 > .zero })
     func pauses(duration: Duration) async throws {
         let transport = FakeTransport { _, _ throws(RPCError) in throw .refusedConnection }
-        let client = try transport.client("a") { ($0.backoffWaitBetween, $0.backoffJitterFraction) = (duration, 1) }
+        let client = try transport.client("a") {
+            $0.backoffWaitBetween = duration
+            $0.backoffJitterFraction = 1
+        }
         let error = await #expect(throws: EtcdError.self) {
             try await client.put(PutRequest(key: "a", value: "1"), options: .timeout(.milliseconds(20)))
         }

@@ -60,7 +60,8 @@ struct PageHeadersTests {
         for head in try await Self.heads(
             wireFormat,
             {
-                ($0.username, $0.password) = ("root", "secret")
+                $0.username = "root"
+                $0.password = "secret"
                 $0.extraHeaders = [("authorization", "wrong")]
             })
         {

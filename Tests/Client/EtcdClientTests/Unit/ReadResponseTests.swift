@@ -11,13 +11,19 @@ struct ReadResponseTests {
         var pair = Mvccpb_KeyValue()
         pair.key = Data("key \(seed)".utf8)
         pair.value = Data(repeating: UInt8(truncatingIfNeeded: seed), count: Int(seed % 300))
-        (pair.createRevision, pair.modRevision, pair.version, pair.lease) = (seed, .max - seed, -seed, seed << 40)
+        pair.createRevision = seed
+        pair.modRevision = .max - seed
+        pair.version = -seed
+        pair.lease = seed << 40
         return pair
     }
 
     private static let header: Etcdserverpb_ResponseHeader = {
         var header = Etcdserverpb_ResponseHeader()
-        (header.clusterID, header.memberID, header.revision, header.raftTerm) = (.max, 2, 300, 4)
+        header.clusterID = .max
+        header.memberID = 2
+        header.revision = 300
+        header.raftTerm = 4
         return header
     }()
 
@@ -25,15 +31,20 @@ struct ReadResponseTests {
         var message = Etcdserverpb_RangeResponse()
         message.header = header
         message.kvs = (0..<300).map(pair)
-        (message.more, message.count) = (true, 1 << 40)
+        message.more = true
+        message.count = 1 << 40
         return message
     }()
 
     private static let watch: Etcdserverpb_WatchResponse = {
         var message = Etcdserverpb_WatchResponse()
         message.header = header
-        (message.watchID, message.created, message.canceled, message.compactRevision) = (-1, true, true, 9)
-        (message.cancelReason, message.fragment) = ("because of ä", true)
+        message.watchID = -1
+        message.created = true
+        message.canceled = true
+        message.compactRevision = 9
+        message.cancelReason = "because of ä"
+        message.fragment = true
         message.events = (0..<9).map { number in
             var event = Mvccpb_Event()
             event.type = [.put, .delete, .UNRECOGNIZED(7)][Int(number % 3)]

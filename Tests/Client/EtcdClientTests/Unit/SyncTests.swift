@@ -75,7 +75,10 @@ struct SyncTests {
             list.members = [Self.member("m1", number == 1 ? ["http://a:2379", "http://b:2379"] : ["http://c:2379"])]
             return seen.path.hasSuffix("/MemberList") ? list : nil
         }
-        let client = try transport.client("x") { ($0.autoSyncInterval, $0.endpointPolicy) = (.manyHours, policy) }
+        let client = try transport.client("x") {
+            $0.autoSyncInterval = .manyHours
+            $0.endpointPolicy = policy
+        }
         #expect(try await client.sync().map(\.host) == ["a", "b"])
         for _ in 1...5 { try await client.put("key", "value") }
         #expect(transport.hosts.dropFirst().firstIndex(of: "x") == 7)

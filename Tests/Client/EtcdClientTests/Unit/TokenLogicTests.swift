@@ -35,7 +35,10 @@ struct TokenLogicTests {
 
     static func client(_ server: AuthServer) throws -> (EtcdClient, FakeTransport) {
         let transport = FakeTransport { seen, _ throws(RPCError) in try server.answer(seen) }
-        let client = try transport.client("a", "b") { ($0.username, $0.password) = ("root", "hunter2") }
+        let client = try transport.client("a", "b") {
+            $0.username = "root"
+            $0.password = "hunter2"
+        }
         return (client, transport)
     }
 
@@ -59,7 +62,10 @@ struct TokenLogicTests {
             if seen.path.hasSuffix("/Authenticate") { return nil }
             throw .server(.unknown, "auth: revision in header is old")
         }
-        let client = try transport.client("a") { ($0.username, $0.password) = ("root", "hunter2") }
+        let client = try transport.client("a") {
+            $0.username = "root"
+            $0.password = "hunter2"
+        }
         let error = await #expect(throws: EtcdError.self) { try await client.put(PutRequest(key: "a", value: "1")) }
         #expect(error?.code == .authOldRevision)
         #expect(transport.seen.count { $0.path.hasSuffix("/Authenticate") } <= 3)
@@ -92,7 +98,10 @@ struct TokenLogicTests {
             }
             return nil
         }
-        let client = try transport.client("a") { ($0.username, $0.password) = ("root", "hunter2") }
+        let client = try transport.client("a") {
+            $0.username = "root"
+            $0.password = "hunter2"
+        }
         try await client.put(PutRequest(key: "a", value: "1"))
         try await client.put(PutRequest(key: "a", value: "1"))
         #expect(transport.seen.count == 3)
@@ -104,7 +113,10 @@ struct TokenLogicTests {
     @Test("Status works without a login, and logs in where the server asks for it")
     func statusWithoutLogin() async throws {
         let open = FakeTransport { _, _ in nil }
-        let openClient = try open.client("a") { ($0.username, $0.password) = ("root", "hunter2") }
+        let openClient = try open.client("a") {
+            $0.username = "root"
+            $0.password = "hunter2"
+        }
         _ = try await openClient.status(of: openClient.endpoints[0])
         #expect(open.seen.count == 1)
         let (client, transport) = try Self.client(AuthServer())
@@ -123,7 +135,10 @@ struct TokenLogicTests {
             }
             return try server.answer(seen)
         }
-        let client = try transport.client("a") { ($0.username, $0.password) = ("root", "hunter2") }
+        let client = try transport.client("a") {
+            $0.username = "root"
+            $0.password = "hunter2"
+        }
         _ = try await client.status(of: client.endpoints[0])
         #expect(transport.seen.map(\.token) == [nil, nil, "t0"])
     }
@@ -170,7 +185,10 @@ struct TokenLogicTests {
             guard seen.path.hasSuffix("/Authenticate") else { return nil }
             throw RPCError(.deadlineExceeded, "the deadline passed", outcome: .unknown)
         }
-        let client = try transport.client("a") { ($0.username, $0.password) = ("root", "hunter2") }
+        let client = try transport.client("a") {
+            $0.username = "root"
+            $0.password = "hunter2"
+        }
         let error = await #expect(throws: EtcdError.self) { try await client.put(PutRequest(key: "a", value: "1")) }
         #expect(error?.code == .deadlineExceeded)
         #expect(error?.outcome == .notSent)

@@ -10,7 +10,10 @@ private final class LimitedServer: EtcdTransport {
     private let message: String
     private let seen = Mutex<[Etcdserverpb_WatchCreateRequest]>([])
 
-    init(failures: Int = 0, _ message: String = "") { (self.failures, self.message) = (failures, message) }
+    init(failures: Int = 0, _ message: String = "") {
+        self.failures = failures
+        self.message = message
+    }
 
     var requests: [Etcdserverpb_WatchCreateRequest] { seen.withLock { $0 } }
 

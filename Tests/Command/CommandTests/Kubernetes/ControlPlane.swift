@@ -41,7 +41,9 @@ final class ControlPlane: Sendable {
             return next
         }
         let network = "127.\(16 + number / 256).\(number % 256)"
-        (self.distribution, extraFlags, folder) = (distribution, flags, try PlaybookFolder())
+        self.distribution = distribution
+        extraFlags = flags
+        folder = try PlaybookFolder()
         nodes = (1...count).map { ControlPlaneNode(name: "n\($0)", network: network, number: $0) }
         var tls = try await TestTLS.make(days: 365)
         tls.server = try await tls.authority.server(addresses: nodes.flatMap { [$0.loopback, $0.address] })
@@ -63,9 +65,12 @@ final class ControlPlane: Sendable {
             flags["data-dir"] = folder.file(node.name + distribution.dataFolder)
             // All start at once here, while kubeadm adds them one by one.
             flags["initial-cluster"] = nodes.initialCluster
-            (flags["cert-file"], flags["key-file"]) = (tls.server.certificate, tls.server.key)
-            (flags["trusted-ca-file"], flags["client-cert-auth"]) = (tls.authority.authority, "true")
-            (flags["unsafe-no-fsync"], flags["election-timeout"]) = ("true", nodes.count == 1 ? "500" : "3000")
+            flags["cert-file"] = tls.server.certificate
+            flags["key-file"] = tls.server.key
+            flags["trusted-ca-file"] = tls.authority.authority
+            flags["client-cert-auth"] = "true"
+            flags["unsafe-no-fsync"] = "true"
+            flags["election-timeout"] = nodes.count == 1 ? "500" : "3000"
             let log = folder.file("\(node.name).log")
             let child = try await ChildProcess.start(
                 ChildLaunch(
@@ -104,7 +109,8 @@ final class ControlPlane: Sendable {
     ) async throws -> Result {
         var configuration = EtcdConfiguration(endpoints: [url(node)])
         configuration.trustedCAFile = tls.authority.authority
-        (configuration.certFile, configuration.keyFile) = (tls.client.certificate, tls.client.key)
+        configuration.certFile = tls.client.certificate
+        configuration.keyFile = tls.client.key
         configuration.requestTimeout = .seconds(60)
         return try await withEtcdClient(configuration) { try await body($0) }
     }
@@ -114,7 +120,8 @@ final class ControlPlane: Sendable {
         let root = folder.file(node.name)
         let local = line.replacing(/([ =])(\/etc\/|\/var\/)/) { "\($0.1)\(root)\($0.2)" }
         var environment = BuiltCommand.cleanEnvironment
-        (environment["ETCD_PLAYBOOK_TEST_ROOT"], environment["XDG_STATE_HOME"]) = (root, "\(root)/state")
+        environment["ETCD_PLAYBOOK_TEST_ROOT"] = root
+        environment["XDG_STATE_HOME"] = "\(root)/state"
         environment["PATH"] = "\(parentFolder(of: BuiltCommand.path)):\(environment["PATH"] ?? "")"
         let run = try await ToolRun.run(
             "bash", ["-ec", local], environment: environment, folder: folder.path, within: .manyHours)

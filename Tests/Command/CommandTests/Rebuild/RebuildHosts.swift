@@ -27,7 +27,8 @@ struct RebuildHosts: Sendable {
     }
 
     private init(_ cluster: EtcdCluster) throws {
-        (self.cluster, folder) = (cluster, try PlaybookFolder())
+        self.cluster = cluster
+        folder = try PlaybookFolder()
         for member in cluster.members { try folder.write(member.dataDirectory, to: "data-\(member.name)") }
         try folder.write("", to: "calls")
         try folder.write(

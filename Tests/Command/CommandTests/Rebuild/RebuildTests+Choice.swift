@@ -126,7 +126,8 @@ extension RebuildTests {
         .serialized, arguments: Repetitions.first(1, of: UInt64(1)...24))
     func choice(seed: UInt64) async throws {
         var options = ClusterOptions.threeElecting
-        (options.members, options.proxiesPeers) = (seed.isMultiple(of: 2) ? 3 : 5, true)
+        options.members = seed.isMultiple(of: 2) ? 3 : 5
+        options.proxiesPeers = true
         try await RebuildHosts.with(options) { hosts in
             var random = SeededGenerator(seed: seed)
             let members = hosts.cluster.members

@@ -125,7 +125,8 @@ struct RebuildTests {
                 run.expect(0, "proven on m1, m2, m3", "1 key, 1 user, 1 lease")
                 #expect(!"\(run)".contains(CommandScene.password) && !"\(run)".contains(CommandScene.ageKey))
                 var configuration = new.cluster.clientConfiguration
-                (configuration.username, configuration.password) = ("root", CommandScene.password)
+                configuration.username = "root"
+                configuration.password = CommandScene.password
                 try await withEtcdClient(configuration) { client in
                     let found = try await client.get(prefix: "")
                     #expect(

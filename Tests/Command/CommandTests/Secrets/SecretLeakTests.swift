@@ -103,7 +103,8 @@ extension Command {
         /// Values in the cluster that hold secrets beside other bytes.
         private func fill() async throws {
             var configuration = EtcdConfiguration(endpoints: try TestCluster.current.endpoints)
-            (configuration.username, configuration.password) = ("root", LeakScene.Planted.root)
+            configuration.username = "root"
+            configuration.password = LeakScene.Planted.root
             try await withEtcdClient(configuration) { client in
                 let secret = Array(LeakScene.Planted.root.utf8)
                 for (index, value) in [

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import ClusterReading
@@ -114,7 +114,7 @@ final class SimulatedCluster: FollowedCluster {
 
     func duration(ofLease id: Int64) -> Int64? { nil }
 
-    /// The test gives the changes to the follower itself.
+    /// The test gives the changes to the `follow` process itself.
     func watch(
         from revision: Int64,
         _ body: (_ next: @escaping @Sendable () async throws(EtcdError) -> WatchUpdate) async throws -> Void

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import EtcdClient
 import EtcdSandbox
@@ -20,34 +20,35 @@ struct SimulatedHistoryTests {
 
     @Test("With keys that may only write, the follower still takes its daily snapshots")
     func onlyWriting() async throws {
-        let (cluster, place) = (SimulatedCluster(try await Self.emptyDatabase()), MemoryPlace())
-        place.denyReading()
-        let follower = SimulatedFollower("a", days: nil, cluster, Places { $0 == "place" ? place : MemoryPlace() })
+        let (cluster, store) = (SimulatedCluster(try await Self.emptyDatabase()), MemoryStore())
+        store.denyReading()
+        let continuousBackup = SimulatedContinuousBackup(
+            "a", days: nil, cluster, BackupStores { $0 == "place" ? store : MemoryStore() })
         var random = SeededGenerator(seed: 1)
-        await follower.start()
+        await continuousBackup.start()
         for _ in 0..<3 {
             cluster.change(&random)
-            for _ in 0..<3 { await follower.work() }
+            for _ in 0..<3 { await continuousBackup.work() }
             cluster.pass(milliseconds: 25 * 3_600_000)
         }
-        #expect(place.names.count { !$0.hasSuffix(".seg") } == 3, "\(place.names)")
+        #expect(store.names.count { !$0.hasSuffix(".seg") } == 3, "\(store.names)")
     }
 
     @Test("A follower that may not read promises nothing on the files of an earlier process")
     func unseenFiles() async throws {
-        let (cluster, place) = (SimulatedCluster(try await Self.emptyDatabase()), MemoryPlace())
-        let follower = SimulatedFollower(
-            "a", days: nil, cluster, Places { [host = MemoryPlace()] in $0 == "place" ? place : host })
-        await follower.start()
-        for _ in 0..<3 { await follower.work() }
-        await follower.stop()
-        for name in place.names { place[name] = nil }
-        place.denyReading()
+        let (cluster, store) = (SimulatedCluster(try await Self.emptyDatabase()), MemoryStore())
+        let continuousBackup = SimulatedContinuousBackup(
+            "a", days: nil, cluster, BackupStores { [host = MemoryStore()] in $0 == "place" ? store : host })
+        await continuousBackup.start()
+        for _ in 0..<3 { await continuousBackup.work() }
+        await continuousBackup.stop()
+        for name in store.names { store[name] = nil }
+        store.denyReading()
         cluster.pass(milliseconds: 60_000)
-        await follower.start()
-        for _ in 0..<3 { await follower.work() }
-        #expect(follower.follower?.status.restorableUntil != nil)
-        #expect(place.names.count { !$0.hasSuffix(".seg") } == 1, "\(place.names)")
+        await continuousBackup.start()
+        for _ in 0..<3 { await continuousBackup.work() }
+        #expect(continuousBackup.continuousBackup?.status.restorableUntil != nil)
+        #expect(store.names.count { !$0.hasSuffix(".seg") } == 1, "\(store.names)")
     }
 
     static func emptyDatabase() async throws -> EtcdDatabase {
@@ -80,68 +81,73 @@ private final class SimulatedWorld {
     private var random: SeededGenerator
     private let seed: UInt64
     private let cluster: SimulatedCluster
-    private let place = MemoryPlace()
+    private let store = MemoryStore()
     private let reader: BackupReader
-    private var followers: [SimulatedFollower] = []
+    private var followers: [SimulatedContinuousBackup] = []
     /// Whether files may be lost, and whether the cluster may be restored.
     private let may: (harm: Bool, restore: Bool)
     private var seen: Set<String> = []
     private(set) var counts: [String: Int] = [:]
 
     init(seed: UInt64, _ empty: EtcdDatabase) {
-        (self.seed, random, cluster) = (seed, SeededGenerator(seed: seed), SimulatedCluster(empty))
-        reader = BackupReader(Places { [place] in $0 == "place" ? place : MemoryPlace() })
+        self.seed = seed
+        random = SeededGenerator(seed: seed)
+        cluster = SimulatedCluster(empty)
+        reader = BackupReader(BackupStores { [store] in $0 == "place" ? store : MemoryStore() })
         may = (random.once(in: 3), random.once(in: 3))
         for name in ["a", "b"].prefix(random.number(1...2)) {
-            followers.append(SimulatedFollower(name, days: random.pick([nil, 1, 7], or: nil), cluster, reader.places))
+            followers.append(
+                SimulatedContinuousBackup(name, days: random.pick([nil, 1, 7], or: nil), cluster, reader.stores))
         }
     }
 
     func live() async throws {
-        for follower in followers { await follower.start() }
+        for continuousBackup in followers { await continuousBackup.start() }
         for _ in 0..<60 {
             await happen()
             cluster.pass(milliseconds: random.number(200...1200))
-            for follower in followers where !random.once(in: 10) {
-                await follower.work(
-                    receives: random.once(in: 8) ? 1 : .max, stores: random.once(in: 2), tends: !random.once(in: 4))
+            for continuousBackup in followers where !random.once(in: 10) {
+                await continuousBackup.work(
+                    receives: random.once(in: 8) ? 1 : .max, isStoring: random.once(in: 2), tends: !random.once(in: 4))
             }
-            seen.formUnion(place.names)
+            seen.formUnion(store.names)
         }
-        place.isAway = false
-        if !may.harm, seen.count > place.names.count { counts["thinned"] = 1 }
+        store.isAway = false
+        if !may.harm, seen.count > store.names.count { counts["thinned"] = 1 }
         try await judgeAnyMoments()
         try await judgePromises()
         try await judgeRepair()
     }
 
     private func happen() async {
-        let (follower, life) = (followers[random.number(0...followers.count - 1)], cluster.value.life)
+        let (continuousBackup, life) = (followers[random.number(0...followers.count - 1)], cluster.value.life)
         switch random.number(0...39) {
-        case 0...1: follower.kill()
-        case 2: await follower.stop()
-        case 3...9: await follower.start()
+        case 0...1: continuousBackup.kill()
+        case 2: await continuousBackup.stop()
+        case 3...9: await continuousBackup.start()
         case 10...11: cluster.compact(to: max(life.revision - Int64(random.number(0...2)), 1))
-        case 12: place.isAway = true
-        case 13...16: place.isAway = false
+        case 12: store.isAway = true
+        case 13...16: store.isAway = false
         case 17...20: cluster.pass(milliseconds: random.number(600...400_000) * 1000)
         case 21 where may.restore:
             // Stopping a cluster and restoring it takes a while.
             cluster.pass(milliseconds: 120_000)
             cluster.restore(Int64(random.number(1...Int(life.revision))), keepsID: random.once(in: 2))
-        case 22...23 where may.harm: place[random.pick(place.names, or: "")] = nil
+        case 22...23 where may.harm: store[random.pick(store.names, or: "")] = nil
         default: for _ in 0..<random.number(1...3) { cluster.change(&random) }
         }
     }
 
     /// Restores a moment, and compares it with the past of the cluster; nil if it is refused.
-    private func restore(_ moment: Moment, from address: BackupAddress = SimulatedFollower.place) async throws -> (
-        keys: SimulatedCluster.Keys, moment: StoredMoment
-    )? {
+    private func restore(_ moment: Moment, from address: BackupAddress = SimulatedContinuousBackup.store) async throws
+        -> (
+            keys: SimulatedCluster.Keys, moment: StoredMoment
+        )?
+    {
         refusal = ""
         let found: (file: LocalBackup, moment: StoredMoment)
         do throws(BackupProblem) {
-            guard let followed = try await FollowedPlace(address, reader.places) else { return nil }
+            guard let followed = try await ContinuousBackupStore(address, reader.stores) else { return nil }
             found = try await reader.restore(try await MomentSearch(followed, reader, now: cluster.now).find(moment))
         } catch {
             counts["refused", default: 0] += 1
@@ -183,8 +189,8 @@ private final class SimulatedWorld {
     private func judgeHistories(at revision: Int64) async throws {
         guard let found = try await restore(.revision(revision)), found.moment.doubts.isEmpty, may.restore, !may.harm
         else { return }
-        for name in Set(place.names.map { String($0.split(separator: "/")[1]) }).sorted() {
-            let other = try await restore(.revision(revision), from: SimulatedFollower.place.appending(name))
+        for name in Set(store.names.map { String($0.split(separator: "/")[1]) }).sorted() {
+            let other = try await restore(.revision(revision), from: SimulatedContinuousBackup.store.appending(name))
             let isSame = other.map { $0.keys == found.keys } ?? true
             #expect(isSame, "\(story(.revision(revision))): \(name) has another state")
         }
@@ -193,39 +199,40 @@ private final class SimulatedWorld {
     /// No follower deletes what it or another one has promised.
     private func judgePromises() async throws {
         guard !may.harm else { return }
-        for follower in followers {
-            let oldest = cluster.now.adding(.seconds(-86_400 * (follower.days ?? 1000)))
-            for time in follower.promises.filter({ $0 >= oldest }).sorted().shuffled(using: &random).prefix(3) {
+        for continuousBackup in followers {
+            let oldest = cluster.now.adding(.seconds(-86_400 * (continuousBackup.days ?? 1000)))
+            for time in continuousBackup.promises.filter({ $0 >= oldest }).sorted().shuffled(using: &random).prefix(3) {
                 let revision = cluster.value.past.last { $0.since < time }?.revision ?? 0
                 let byRevision = try await restore(.revision(revision))
                 #expect(byRevision != nil, "\(story(.revision(revision))): \(refusal)")
-                // While nothing changes, the place learns only every five minutes that the follower still runs.
-                let goesOn = follower.promises.contains { later in
+                // While nothing changes, the store learns only every five minutes that the `follow` process still runs.
+                let goesOn = continuousBackup.promises.contains { later in
                     later > time && cluster.value.past.last { $0.since < later }?.revision ?? 0 > revision
                 }
                 let byTime = try await restore(.time(time))
                 #expect(
-                    byTime != nil || !goesOn || follower.hasMissed || may.restore, "\(story(.time(time))): \(refusal)")
+                    byTime != nil || !goesOn || continuousBackup.hasMissed || may.restore,
+                    "\(story(.time(time))): \(refusal)")
                 counts["promised", default: 0] += 1
             }
         }
     }
 
-    /// Whatever has happened, a follower that runs for an hour makes the newest state restorable.
+    /// Whatever has happened, a `follow` process that runs for an hour makes the newest state restorable.
     private func judgeRepair() async throws {
-        for follower in followers { await follower.start() }
+        for continuousBackup in followers { await continuousBackup.start() }
         for _ in 0..<3 {
             cluster.pass(milliseconds: 1_900_000)
             cluster.change(&random)
-            for follower in followers { for _ in 0..<2 { await follower.work() } }
+            for continuousBackup in followers { for _ in 0..<2 { await continuousBackup.work() } }
         }
         let isNewest = try await restore(.newest)?.keys == cluster.value.life.keys
         #expect(isNewest, "\(story(.newest)): \(refusal)")
         // Damage is found, or it does not matter.
-        let name = random.pick(place.names.suffix(4), or: "")
-        var bytes = try #require(place[name])
+        let name = random.pick(store.names.suffix(4), or: "")
+        var bytes = try #require(store[name])
         bytes[random.number(0...bytes.count - 1)] ^= 0x10
-        place[name] = bytes
+        store[name] = bytes
         _ = try await restore(.newest)
     }
 }

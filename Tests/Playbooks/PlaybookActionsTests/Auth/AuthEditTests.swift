@@ -71,7 +71,9 @@ struct AuthEditTests {
             let (effects, changes) = try Self.expecting(type, arguments, seen)
             found.append(effects.map(\.id))
             let rules = seen.rules.applying(changes)
-            (seen.users, seen.roles, seen.permissions) = (rules.users, rules.roles.keys.sorted(), rules.roles)
+            seen.users = rules.users
+            seen.roles = rules.roles.keys.sorted()
+            seen.permissions = rules.roles
         }
         #expect(
             found == [

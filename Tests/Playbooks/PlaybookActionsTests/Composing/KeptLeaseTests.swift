@@ -166,9 +166,9 @@ private struct Nap: Action {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) {}
     func predict(_ seen: Void) -> Prediction<Outputs> { Prediction() }
     func act(
-        _ seen: Void, _ prediction: Prediction<Outputs>, through performer: Performer
+        _ seen: Void, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
-        try await performer.reader.sleep(.milliseconds(100))
+        try await executor.reader.sleep(.milliseconds(100))
         return prediction.outputs
     }
 }

@@ -50,7 +50,8 @@ extension OnRealClusters {
             var error: String?
 
             init(_ step: StepRecord) {
-                (status, changed) = (step.status, step.changed)
+                status = step.status
+                changed = step.changed
                 outputs = Dictionary(step.outputs.map { ($0.name, $0.value) }) { first, _ in first }
                 effects = step.effects.map { "\($0.id) \($0.outcome)" }
                 error = step.error?.message.replacing(#/http://[^ ]+/#, with: "URL")

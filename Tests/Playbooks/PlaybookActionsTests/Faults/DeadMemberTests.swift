@@ -18,7 +18,8 @@ extension OnRealClusters {
                 }
                 for member in cluster.members.dropFirst() { await member.kill() }
                 var configuration = cluster.clientConfiguration
-                (configuration.username, configuration.password) = ("root", "secret")
+                configuration.username = "root"
+                configuration.password = "secret"
                 configuration.requestTimeout = .seconds(2)
                 let folder = try TemporaryFolder()
                 try await withEtcdClient(configuration) { client in

@@ -55,7 +55,8 @@ extension OnRealClusters {
         /// Writes until the run has received the event, because it is unknown when it starts to watch.
         private static func call(_ cluster: EtcdCluster) async throws {
             var configuration = cluster.clientConfiguration
-            (configuration.username, configuration.password) = ("root", "password of root")
+            configuration.username = "root"
+            configuration.password = "password of root"
             try await withEtcdClient(configuration) { client in
                 while !Task.isCancelled {
                     try await client.put(PutRequest(key: "go", value: "x"))

@@ -153,7 +153,10 @@ private final class CopyingJournal: Journal {
     private let proxy: FaultProxy
 
     init(lockKey: String, from first: EtcdCluster, to second: EtcdCluster, _ proxy: FaultProxy) {
-        (self.lockKey, self.first, self.second, self.proxy) = (lockKey, first, second, proxy)
+        self.lockKey = lockKey
+        self.first = first
+        self.second = second
+        self.proxy = proxy
     }
 
     func write(_ record: JournalRecord, durably: Bool) async throws(FileProblem) {

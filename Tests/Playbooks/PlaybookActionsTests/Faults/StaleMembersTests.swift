@@ -29,7 +29,7 @@ extension OnRealClusters {
                     }
                 }
                 try await withEtcdClient(Self.configuration([lost] + others)) { client in
-                    let view = try await ClusterObserver(client, patience: .seconds(2)).observe()
+                    let view = try await ClusterObserver(client, timeout: .seconds(2)).observe()
                     #expect(Set(view.members.map(\.id)) == Set(try await Self.ids(of: others)))
                 }
             }
@@ -48,7 +48,7 @@ extension OnRealClusters {
                         }
                         let words = StepFailure(reading: try #require(missed)).message
                         #expect(!words.contains("may have been applied"), "\(words)")
-                        let view = try await ClusterObserver(client, patience: .seconds(1)).observe()
+                        let view = try await ClusterObserver(client, timeout: .seconds(1)).observe()
                         #expect(view.members.count == 3)
                     }
                 }

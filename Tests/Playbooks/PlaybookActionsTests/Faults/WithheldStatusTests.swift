@@ -64,7 +64,8 @@ extension OnRealClusters {
                 try await client.authEnable()
             }
             var configuration = cluster.clientConfiguration
-            (configuration.username, configuration.password) = ("app", "secret")
+            configuration.username = "app"
+            configuration.password = "secret"
             configuration.requestTimeout = .seconds(10)
             let client = try EtcdClient(configuration) { _ in WithheldStatus(withheld: withheld) }
             try await withThrowingTaskGroup(of: Void.self) { group in

@@ -118,8 +118,10 @@ extension OnRealClusters {
             var changed: Bool
 
             init(_ record: StepRecord) {
-                (number, item) = (record.number, record.item)
-                (status, changed) = (record.status, record.changed)
+                number = record.number
+                item = record.item
+                status = record.status
+                changed = record.changed
             }
         }
 

@@ -177,7 +177,9 @@ private final class LossyJournal: Journal {
     private let meanwhile: @Sendable () async -> Void
 
     init(_ proxy: FaultProxy, heals: Bool = false, meanwhile: @escaping @Sendable () async -> Void = {}) {
-        (self.proxy, self.heals, self.meanwhile) = (proxy, heals, meanwhile)
+        self.proxy = proxy
+        self.heals = heals
+        self.meanwhile = meanwhile
     }
 
     func write(_ record: JournalRecord, durably: Bool) async throws(FileProblem) {

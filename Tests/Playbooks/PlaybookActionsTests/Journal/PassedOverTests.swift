@@ -72,7 +72,8 @@ extension OnRealClusters {
                 }
                 for time in 1...2 {
                     var setting = try await session.plan(steps).setting
-                    (setting.journal, setting.history) = (journal, ParsedJournal(try journal.records))
+                    setting.journal = journal
+                    setting.history = ParsedJournal(try journal.records)
                     setting.consent.assumption = time == 1 ? known.assumption : nil
                     let resumed = await Runner.resume(setting)
                     let place: Comment = "\(time): \(resumed.problems) \(journal.text)"

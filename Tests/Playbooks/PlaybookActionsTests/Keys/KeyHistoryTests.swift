@@ -79,7 +79,9 @@ extension OnRealClusters {
                     try await client.delete(DeleteRequest(key: "far/a"))
                     for _ in 0..<20 { try await client.put("other", "1") }
                     var history = OwnHistory(client, of: .prefix(Array("far/".utf8)))
-                    (history.shortHistory, history.patience, history.readsSnapshots) = (10, .seconds(1), false)
+                    history.shortHistory = 10
+                    history.timeout = .seconds(1)
+                    history.readsSnapshots = false
                     #expect(try await history.read().losses.map(\.revision) == [3])
                 }
             }

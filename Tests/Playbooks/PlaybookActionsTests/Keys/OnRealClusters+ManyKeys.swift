@@ -97,7 +97,8 @@ extension OnRealClusters.ManyKeys {
             #expect(after.count == 0)
             guard case .integer(let last)? = run.output("revision") else { throw CancellationError() }
             var beforeLast = GetRequest(.prefix("n5/"))
-            (beforeLast.revision, beforeLast.countOnly) = (last - 1, true)
+            beforeLast.revision = last - 1
+            beforeLast.countOnly = true
             #expect(try await session.client.get(beforeLast).count < 100_001)
         }
     }

@@ -1,4 +1,4 @@
-import BackupPlaces
+import BackupStorage
 import ClusterBackup
 import ClusterObservation
 import EtcdClient
@@ -59,7 +59,8 @@ struct RecordedPlansOnClusters {
                     _ = try await client.userGrantRole("root", role: "root")
                     _ = try await client.authEnable()
                 }
-                (configuration.username, configuration.password) = ("root", "root-password")
+                configuration.username = "root"
+                configuration.password = "root-password"
             }
             try await withEtcdClient(configuration) { client in
                 var live = PlaybookSession(client: client, catalog: .all, secrets: ["P": "a-long-password"])
@@ -97,7 +98,7 @@ struct RecordedPlansOnClusters {
         let state = try RecordedState(Array(text.utf8), name: path)
         #expect(state.text == text)
         #expect(try await JSONSchemaCheck.problems(in: [state.fields.text], against: "state.schema.json") == [])
-        let backup = try await OpenedBackup.open(BackupSource(snapshot, BackupReader(Places(environment: [:]))))
+        let backup = try await OpenedBackup.open(BackupSource(snapshot, BackupReader(BackupStores(environment: [:]))))
         return [state, try await RecordedState(backup, taken: .now())]
     }
 
@@ -119,13 +120,15 @@ struct RecordedPlansOnClusters {
             }
             // Neither a cluster nor a secret is there.
             var session = live
-            (session.recorded, session.secrets) = (state, [:])
+            session.recorded = state
+            session.secrets = [:]
             let plan = try await session.plan(steps, started: started, isOnlyPlanned: true).record
             var isKnown = true
             for (real, recorded) in zip(truth.steps, plan.steps) {
                 let words = (recorded.notes.texts + [recorded.error?.message ?? ""]).joined()
                 guard !words.contains("the recorded state does not contain") else {
-                    (isKnown, unknown) = (false, unknown + 1)
+                    isKnown = false
+                    unknown = unknown + 1
                     if real.status == .failed || real.status == .refused || real.action == StepRecord.groupAction {
                         break
                     }
@@ -149,7 +152,8 @@ struct RecordedPlansOnClusters {
             if truth.changed == true, plan.changed != true { problems.append("a change is not announced") }
         }
         var offline = live
-        (offline.isOffline, offline.secrets) = (true, [:])
+        offline.isOffline = true
+        offline.secrets = [:]
         let intent = try await offline.plan(steps, started: started, isOnlyPlanned: true).record
         if truth.steps.contains(where: { $0.effects.contains { $0.kind == .destructive } }), intent.error == nil,
             intent.confirmation != .name

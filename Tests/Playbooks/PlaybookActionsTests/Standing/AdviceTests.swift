@@ -85,7 +85,10 @@ private struct AdviceTrial {
         _ playbook: InventedPlaybook, _ prefix: String, _ cluster: EtcdCluster, _ client: EtcdClient,
         _ server: GRPCTransport
     ) async throws {
-        (self.playbook, self.prefix, self.client, self.server) = (playbook, prefix, client, server)
+        self.playbook = playbook
+        self.prefix = prefix
+        self.client = client
+        self.server = server
         configuration = cluster.clientConfiguration
         folder = try TemporaryFolder(prefix: "advice")
         for (name, pairs) in playbook.files {
@@ -118,7 +121,8 @@ private struct AdviceTrial {
                 let planned = try await session.plan(steps)
                 var setting = planned.setting
                 setting.journal = JournalOfProcess(lines: journal, process: transport)
-                (setting.history, setting.consent.assumption) = (before, assumption)
+                setting.history = before
+                setting.consent.assumption = assumption
                 return before == nil ? await Runner.run(planned.plan, setting) : await Runner.resume(setting)
             }
             transport.onSignal { process.cancel() }

@@ -173,7 +173,8 @@ private struct GuardTrial {
         let step = try step(change, healthy: healthy ?? "")
         let (plan, record) = try await withClient(of: endpoints) { client in
             var session = PlaybookSession(client: client)
-            (session.version, session.control) = (2, SandboxControl(cluster))
+            session.version = 2
+            session.control = SandboxControl(cluster)
             let planned = try await session.plan(step)
             return (planned.record, await planned.run())
         }

@@ -33,7 +33,9 @@ final class StoppingTransport: EtcdTransport {
         _ server: GRPCTransport, stopping stop: (call: Int, how: Stop)?,
         meanwhile: @escaping @Sendable () async throws -> Void = {}
     ) {
-        (self.server, self.stop, self.meanwhile) = (server, stop, meanwhile)
+        self.server = server
+        self.stop = stop
+        self.meanwhile = meanwhile
     }
 
     var calls: [Bool] { state.withLock { $0.calls } }

@@ -196,7 +196,8 @@ extension OnRealClusters {
             options.etcd = EtcdRelease.lane.binary
             try await withEtcdCluster(options) { cluster in
                 var configuration = cluster.clientConfiguration
-                (configuration.username, configuration.password) = ("root", "v2-secret")
+                configuration.username = "root"
+                configuration.password = "v2-secret"
                 try await withEtcdV2Client(configuration) { v2 in
                     try await v2.set("/a", "1")
                     try await v2.addUser("root", password: "v2-secret")

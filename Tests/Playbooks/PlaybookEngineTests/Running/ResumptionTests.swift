@@ -76,7 +76,10 @@ struct ResumptionTests {
         var error: String?
 
         init(_ step: StepRecord) {
-            (number, item, status, changed) = (step.number, step.item, step.status, step.changed)
+            number = step.number
+            item = step.item
+            status = step.status
+            changed = step.changed
             error = step.error?.message
         }
     }

@@ -240,7 +240,9 @@ struct GatewayLines {
     /// The rest at the end of the stream; nil if there is none.
     mutating func takeRest() -> [UInt8]? {
         let rest = bytes[start...]
-        (bytes, start, scanned) = ([], 0, 0)
+        bytes = []
+        start = 0
+        scanned = 0
         return rest.contains { $0 > UInt8(ascii: " ") } ? Array(rest) : nil
     }
 }

@@ -20,7 +20,7 @@ package final class GatewayTransport: RPCTransport {
         http.connectionsPerOrigin = Self.connectionsPerOrigin
         client = HTTPClient(http)
         userAgent = settings.userAgent
-        answering = AnsweringServers(patience: settings.connectTimeout)
+        answering = AnsweringServers(timeout: settings.connectTimeout)
     }
 
     /// HTTP/1.1 carries one call at a time per connection; further calls wait for a free one.
@@ -181,9 +181,9 @@ extension GatewayTransport {
 package final class AnsweringServers: Sendable {
     private let servers = Mutex<Set<EtcdEndpoint>>([])
     /// How long a connected server may take to respond.
-    private let patience: Duration
+    private let timeout: Duration
 
-    package init(patience: Duration) { self.patience = patience }
+    package init(timeout: Duration) { self.timeout = timeout }
 
     package func contains(_ server: EtcdEndpoint) -> Bool { servers.withLock { $0.contains(server) } }
 
@@ -202,7 +202,7 @@ package final class AnsweringServers: Sendable {
         to call: RPCCall, asking question: (RPCCall) async throws(HTTPError) -> HTTPResponse
     ) async throws(RPCError) {
         guard call.isChange, !contains(call.endpoint) else { return }
-        let limit = ContinuousClock.now + patience
+        let limit = ContinuousClock.now + timeout
         var asked = call
         asked.deadline = min(call.deadline ?? limit, limit)
         do throws(HTTPError) {

@@ -12,7 +12,9 @@ struct BackupTimeline {
             record.backups.map(\.taken)
             + record.histories.flatMap { $0.snapshots.map(\.taken) + $0.spans.flatMap { [$0.from, $0.to] } }
         guard let start = times.min(), let end = times.max(), start < end else { return nil }
-        (self.record, self.start, self.end) = (record, start, end)
+        self.record = record
+        self.start = start
+        self.end = end
     }
 
     var markup: Markup {

@@ -6,7 +6,10 @@ struct DiagnosisPicture {
     private let record: DiagnosisRecord
     private let culprits: Set<String>
 
-    init(_ record: DiagnosisRecord) { (self.record, culprits) = (record, Set(record.problems.flatMap(\.members))) }
+    init(_ record: DiagnosisRecord) {
+        self.record = record
+        culprits = Set(record.problems.flatMap(\.members))
+    }
 
     var markup: Markup {
         """

@@ -126,7 +126,8 @@ extension TextPage {
         case .report(let record):
             // It is the report of one cluster among several.
             var style = style
-            (style.isBrief, style.invocation) = (false, Invocation())
+            style.isBrief = false
+            style.invocation = Invocation()
             style.invocation.connection = record.cluster?.context.map { [["--context", $0]] }
             add(TextReport.render(record, style: style))
         }

@@ -1,0 +1,254 @@
+package import EtcdSnapshot
+import PlaybookRecord
+import SystemTools
+
+/// What is in a folder, or below a name in a bucket.
+package struct BackupFolder: Sendable {
+    /// The snapshots that no follower has written, in the order of their names.
+    package var backups: [BackupAddress]
+    /// Nil if no follower has written there.
+    package var followed: ContinuousBackupStore?
+    /// What could not be read, so that backups may be missing here. ``BackupStores/noteGap(_:)`` was told of each.
+    package var gaps: [String] = []
+    /// Files that may be backups, and that are used only if they are named.
+    package var aside: [Aside] = []
+
+    package struct Aside: Sendable {
+        package var address: BackupAddress
+        /// Why, and how to use it: a sentence without its subject.
+        package var reason: String
+    }
+}
+
+/// What a backup says about itself, and what its store knows of the file.
+typealias NotedBackup = (identity: BackupIdentity, facts: StoredFacts?)
+
+extension BackupStores {
+    /// Says what an address is, for every command and action. A slash at its end makes no difference.
+    ///
+    /// - Returns: nil if it is one file or the data folder of a member, or if nothing is there.
+    package func folder(at address: BackupAddress) async throws(BackupProblem) -> BackupFolder? {
+        if let path = path(of: address) {
+            if let warning = address.warningIfLocal { warn(warning) }
+            return isFolder(path) && !EtcdDatabase.isDataFolder(path) ? try await content(of: address) : nil
+        }
+        // An object can have the name of a folder, too. Then the slash decides.
+        let single = address.withoutSlash
+        guard single == address, !address.name.isEmpty else {
+            let folder = try await content(of: address)
+            guard folder.isEmpty, !address.name.isEmpty else { return folder }
+            return (try? await facts(of: single)) == nil ? folder : nil
+        }
+        if of(address) is any BatchStore { return try await folderAskingAtOnce(at: address) }
+        do throws(BackupProblem) { if try await facts(of: single) != nil { return nil } } catch {
+            // A policy can deny this name, and allow those below it.
+            guard error.kind == .denied else { throw error }
+        }
+        do throws(BackupProblem) {
+            let folder = try await content(of: address)
+            return folder.isEmpty && folder.aside.isEmpty ? nil : folder
+        } catch {
+            guard error.kind == .denied else { throw error }
+            return nil
+        }
+    }
+
+    /// Where each request takes a login, it asks for the file and for the folder at the same time.
+    private func folderAskingAtOnce(at address: BackupAddress) async throws(BackupProblem) -> BackupFolder? {
+        let (listing, file): (Result<Listing, BackupProblem>, Result<StoredFacts?, BackupProblem>) = await both(
+            {
+                do throws(BackupProblem) {
+                    return .success(try await ContinuousBackupStore.files(in: address, self))
+                } catch {
+                    return .failure(error)
+                }
+            },
+            {
+                do throws(BackupProblem) { return .success(try await self.of(address).size(of: address.name)) } catch {
+                    return .failure(error)
+                }
+            })
+        do throws(BackupProblem) { if try file.get() != nil { return nil } } catch {
+            guard error.kind == .denied else { throw error }
+        }
+        let folder = try await content(of: address, try listing.get())
+        return folder.isEmpty && folder.aside.isEmpty ? nil : folder
+    }
+
+    private func content(of address: BackupAddress) async throws(BackupProblem) -> BackupFolder {
+        try await content(of: address, try await ContinuousBackupStore.files(in: address, self))
+    }
+
+    private func content(of address: BackupAddress, _ listing: Listing) async throws(BackupProblem) -> BackupFolder {
+        var folder = BackupFolder(
+            backups: [], followed: ContinuousBackupStore(address, listing.files), gaps: listing.gaps)
+        let start = address.appending("").name.count
+        var others: [BackupAddress] = []
+        for file in listing.files.map({ address.naming($0.name) }) where folder.followed?.contains(file) != true {
+            let name = file.name.dropFirst(start)
+            guard Self.mayBeBackup(name) else { continue }
+            // In a folder of this host, only followers have folders of their own.
+            if path(of: file) == nil || !name.contains("/") {
+                others.append(file)
+            } else if BackupFolder.isNameOfSnapshot(file.name) {
+                folder.aside.append(.init(address: file, reason: BackupFolder.furtherDown))
+            }
+        }
+        others.sort { $0.name < $1.name }
+        let kinds = try await each(others) { file async throws(BackupProblem) in await self.kind(of: file) }
+        for (file, kind) in zip(others, kinds) {
+            switch kind {
+            case .value(.snapshot): folder.backups.append(file)
+            case .value(.archive(let archive)):
+                folder.aside.append(.init(address: file, reason: archive.words(about: "\(file)")))
+            case .absent: break
+            case .unreadable(let reason):
+                folder.gaps.append(
+                    "\(reason); the file is skipped, although it may be a backup. Check its permissions and its disk")
+            }
+        }
+        folder.gaps.forEach(noteGap)
+        return folder
+    }
+
+    /// Leaves out hidden files, exported keys, followed places further down, and what etcdctl, rclone or a script is still writing.
+    private static func mayBeBackup(_ name: Substring) -> Bool {
+        !name.hasPrefix(".") && !name.contains("/.") && ![".part", ".partial", ".tmp"].contains(where: name.hasSuffix)
+            && !name.contains(/\/(log|snapshots)\/[0-9]{19}-[^\/]*$/)
+            && !name.contains(/\.(json|ya?ml)(\.(zst|age))*$/)
+    }
+
+    private enum FileKind: Sendable {
+        case snapshot
+        case archive(Archive)
+    }
+
+    /// A snapshot can have any name. A file with the name of one counts even if it is damaged. Absent for other files.
+    private func kind(of file: BackupAddress) async -> Readout<FileKind> {
+        if BackupFolder.isNameOfSnapshot(file.name) { return .value(.snapshot) }
+        let start: [UInt8]
+        // A compressed one shows its first page only after a whole block.
+        do throws(BackupProblem) { start = try await of(file).start(of: file.name, count: 256 << 10) } catch {
+            // An object can be archived. Whoever needs it learns why it cannot be read.
+            guard let path = path(of: file) else { return .value(.snapshot) }
+            return isRegularFile(path) ? .unreadable(error.message) : .absent
+        }
+        if AgeDecryption.recognizes(start) { return .value(.snapshot) }
+        guard let copy = try? UnnamedFile(), (try? await copy.write(start)) != nil else { return .value(.snapshot) }
+        return await FileThread.shared.run {
+            withExtendedLifetime(copy) {
+                if EtcdDatabase.isSnapshot(copy.path) { return .value(.snapshot) }
+                return Archive(path: copy.path).map { .value(.archive($0)) } ?? .absent
+            }
+        }
+    }
+
+    /// When files were written, as their names and dates tell, in milliseconds since 1970.
+    package func times(of files: [BackupAddress]) async throws(BackupProblem) -> [Int64] {
+        try await each(files) { file async throws(BackupProblem) in
+            Self.identity(of: file, try await self.of(file).size(of: file.name), nil).taken
+        }
+    }
+
+    /// What these backups are; their paths are their addresses. A file that cannot be read, and an object that this tool did
+    /// not write, has no members, and is as old as its name or date says.
+    package func identities(of backups: [BackupAddress]) async throws(BackupProblem) -> [BackupIdentity] {
+        try await each(backups) { backup async throws(BackupProblem) in try await self.identity(of: backup) }
+    }
+
+    /// The same with the facts of each file, and without decompressing one that has notes. Its revision is then the one
+    /// that it contains at least.
+    ///
+    /// - Parameter files: from a listing, with their names below the folder.
+    func notedBackups(_ files: [StoredFile], in folder: BackupAddress) async throws(BackupProblem) -> [NotedBackup] {
+        let backups = files.map { folder.naming(folder.name + $0.name) }
+        if let store = of(folder) as? any BatchStore, !files.isEmpty,
+            let all = try await store.facts(of: files, in: folder.name)
+        {
+            return zip(backups, all).map { (Self.identity(of: $0, $1, BackupNotes($1.metadata)), $1) }
+        }
+        return try await each(backups) { backup async throws(BackupProblem) in
+            let facts = try await self.facts(of: backup)
+            guard let path = self.path(of: backup) else {
+                return (Self.identity(of: backup, facts, BackupNotes(facts?.metadata ?? [:])), facts)
+            }
+            guard let notes = await FileThread.shared.run({ BackupNotes(endOf: path) }) else {
+                return (try await self.identity(of: backup), facts)
+            }
+            return (Self.identity(of: backup, facts, notes), facts)
+        }
+    }
+
+    /// What one backup is.
+    package func identity(of backup: BackupAddress) async throws(BackupProblem) -> BackupIdentity {
+        let path = path(of: backup)
+        if let path, var plain = await FileThread.shared.run({ try? BackupIdentity(path: path) }) {
+            plain.complete(
+                with: await FileThread.shared.run { BackupNotes(attachedTo: path) ?? BackupNotes(endOf: path) })
+            return plain
+        }
+        let facts = try await facts(of: backup)
+        let notes = path == nil ? BackupNotes(facts?.metadata ?? [:]) : await notesInHeader(of: backup)
+        return Self.identity(of: backup, facts, notes)
+    }
+
+    /// What the header of an encrypted backup says about it; nil for every other file.
+    package func notesInHeader(of backup: BackupAddress) async -> BackupNotes? {
+        await ageHeader(of: backup).flatMap { BackupNotes(words: $0.notes) }
+    }
+
+    private static func identity(of backup: BackupAddress, _ facts: StoredFacts?, _ notes: BackupNotes?)
+        -> BackupIdentity
+    {
+        let now = Timestamp.now()
+        var identity = BackupIdentity(
+            path: "\(backup)", members: notes?.members ?? [], revision: notes?.revision ?? 0,
+            name: String(backup.name.split(separator: "/").last ?? ""), modified: (facts?.modified ?? now).milliseconds,
+            now: now.milliseconds)
+        identity.marks = notes?.marks ?? []
+        identity.complete(with: notes)
+        return identity
+    }
+
+    /// The header of an encrypted file; nil for every other file.
+    func ageHeader(of file: BackupAddress) async -> AgeHeader? {
+        guard let start = try? await of(file).start(of: file.name, count: 64 << 10) else { return nil }
+        return AgeHeader(ofFile: start)
+    }
+
+    /// Looks at some files at a time: each object needs a request of its own.
+    private func each<Value: Sendable>(
+        _ files: [BackupAddress], _ look: @escaping @Sendable (BackupAddress) async throws(BackupProblem) -> Value
+    ) async throws(BackupProblem) -> [Value] {
+        var found: [Value] = []
+        for start in stride(from: 0, to: files.count, by: 8) {
+            do {
+                try Task.checkCancellation()
+                found += try await withThrowingTaskGroup(of: (Int, Value).self) { group in
+                    for index in start..<min(start + 8, files.count) {
+                        group.addTask { (index, try await look(files[index])) }
+                    }
+                    return try await group.reduce(into: []) { $0.append($1) }.sorted { $0.0 < $1.0 }.map(\.1)
+                }
+            } catch { throw error as? BackupProblem ?? BackupProblem(.cancelled, "reading the backups was cancelled") }
+        }
+        return found
+    }
+}
+
+extension BackupFolder {
+    /// Whether it has no backup of any kind.
+    package var isEmpty: Bool { backups.isEmpty && followed == nil }
+
+    /// What a command that shows or checks all backups says about those that it leaves out; nil if there are none.
+    package var noteOnAside: String? {
+        aside.max { $0.address.name < $1.address.name }.map { last in
+            "left out\(aside.count > 1 ? ", with \(aside.count - 1) more" : ""): \(last.address) \(last.reason)"
+        }
+    }
+
+    /// Why a backup in a folder further down is not used.
+    package static let furtherDown = "is in a subdirectory; to use it, specify that directory"
+
+    static func isNameOfSnapshot(_ name: String) -> Bool { name.contains(/\.db(\.(zst|gz|zip|age))*$/) }
+}

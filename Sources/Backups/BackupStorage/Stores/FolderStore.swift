@@ -1,0 +1,119 @@
+import Glibc
+import SystemTools
+
+/// The files of this host. A name is a path.
+struct FolderStore: BackupStore {
+    func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) async throws(BackupProblem)
+        -> Listing
+    {
+        let folder = prefix.lastIndex(of: "/").map { String(prefix[...$0]) } ?? ""
+        return try await Self.onFileThread { () throws(FileProblem) in
+            var listing = Listing()
+            try Self.add(folder, below: "", enters, to: &listing)
+            listing.files.removeAll { !$0.name.hasPrefix(prefix) }
+            return listing
+        }
+    }
+
+    private static func add(
+        _ top: String, below: String, _ enters: (String) -> Bool, to listing: inout Listing
+    ) throws(FileProblem) {
+        let folder = top + below
+        let path = folder.count > 1 ? String(folder.dropLast()) : folder.isEmpty ? "." : folder
+        let names: [String]
+        do throws(FileProblem) {
+            names = try namesInFolder(path)
+            // Without the right to enter it, each of its files would seem to be gone.
+            guard names.isEmpty || isFolder(path + "/.") else { throw FileProblem(path, "cannot be listed", EACCES) }
+        } catch {
+            if error.isMissing { return }
+            // A folder beside ours can be closed.
+            guard error.code == EACCES, below.count(where: { $0 == "/" }) == 1 else { throw error }
+            return listing.addClosed(.file(folder), systemMessage(error.code))
+        }
+        for name in names {
+            if let facts = FileFacts(folder + name) {
+                listing.files.append(StoredFile(name: folder + name, bytes: facts.bytes))
+            } else if isFolder(folder + name) {
+                if enters(below + name) { try add(top, below: below + name + "/", enters, to: &listing) }
+            } else if below.isEmpty, BackupFolder.isNameOfSnapshot(name), leadsAway(folder + name, from: path) {
+                listing.gaps.append(
+                    """
+                    \(folder + name) is a symlink to another directory and is ignored; to use it, specify it directly
+                    """)
+            }
+        }
+    }
+
+    /// A link such as `latest.db` usually leads to a file that is listed anyway.
+    private static func leadsAway(_ link: String, from folder: String) -> Bool {
+        isRegularFile(link) && parentFolder(of: absolutePath(link)) != absolutePath(folder)
+    }
+
+    func facts(of name: String) async -> StoredFacts? {
+        await FileThread.shared.run { FileFacts(name) }.map { StoredFacts(bytes: $0.bytes, modified: $0.modified) }
+    }
+
+    func start(of name: String, count: Int) async throws(BackupProblem) -> [UInt8] {
+        try await Self.onFileThread { () throws(FileProblem) in try OpenFile(name).read(from: 0, count: count) }
+    }
+
+    func read(
+        _ name: String, _ take: ([UInt8], StoredFacts) async throws(BackupProblem) -> Void
+    ) async throws(BackupProblem) {
+        let file = try await Self.onFileThread { () throws(FileProblem) in try OpenFile(name) }
+        let facts = await facts(of: absolutePath(name)) ?? StoredFacts(bytes: 0, modified: nil)
+        // Most files are small, and a buffer is filled with zeros first.
+        let size = Int(min(max(facts.bytes + 1, 4096), 1 << 20))
+        for store in stride(from: 0, to: .max, by: size) {
+            let piece = try await Self.onFileThread { () throws(FileProblem) in try file.read(from: store, count: size)
+            }
+            if !piece.isEmpty { try await take(piece, facts) }
+            if piece.count < size { return }
+        }
+    }
+
+    func check(_ name: String, replacing: Bool) async throws(BackupProblem) {
+        try await Self.onFileThread { () throws(FileProblem) in
+            try AtomicFile.checkCreatingFolder(name, replacing: replacing)
+        }
+    }
+
+    func create(
+        _ name: String, replacing: Bool, metadata: [String: String]
+    ) async throws(BackupProblem) -> any UnfinishedFile {
+        do throws(FileProblem) {
+            return NewFile(try await AtomicFile.createWithFolder(name, replacing: replacing))
+        } catch { throw BackupProblem(error) }
+    }
+
+    func delete(_ name: String) async throws(BackupProblem) {
+        try await Self.onFileThread { () throws(FileProblem) in
+            guard unlink(name) == 0 || errno == ENOENT else { throw FileProblem(name, "cannot be deleted", errno) }
+        }
+    }
+
+    func path(of name: String) -> String? { name }
+
+    private static func onFileThread<Value: Sendable>(
+        _ work: @escaping @Sendable () throws(FileProblem) -> Value
+    ) async throws(BackupProblem) -> Value {
+        do throws(FileProblem) { return try await FileThread.shared.run(work) } catch { throw BackupProblem(error) }
+    }
+}
+
+private final class NewFile: UnfinishedFile {
+    private let file: AtomicFile
+
+    init(_ file: AtomicFile) { self.file = file }
+
+    func write(_ bytes: [UInt8]) async throws(BackupProblem) {
+        do throws(FileProblem) { try await file.write(bytes) } catch { throw BackupProblem(error) }
+    }
+
+    func commit() async throws(BackupProblem) {
+        do throws(FileProblem) { try await file.commit() } catch { throw BackupProblem(error) }
+    }
+
+    func discard() { file.discard() }
+}
