@@ -80,9 +80,9 @@ extension ClusterObserver {
         var problem =
             member.name.isEmpty && member.clientURLs.isEmpty ? "it has not been started" : "none of its URLs is known"
         if let failed, let error = failed.error {
-            problem =
-                "\(failed.endpoint) \(error.isFromServer ? "responds with an error" : "does not respond"): "
-                + error.reasonOfMember
+            let event = error.isFromServer ? "responds with an error" : "does not respond"
+            let namesAddress = !error.isFromServer && error.reasonOfMember.contains(failed.endpoint.address)
+            problem = (namesAddress ? "" : "\(failed.endpoint) \(event): ") + error.reasonOfMember
         }
         for endpoint in (failed.map { [$0] } ?? answers).map(\.endpoint) where member.isStarted {
             guard case .down(let reason)? = client.forwards?.state(ofHost: endpoint.host, port: endpoint.port) else {

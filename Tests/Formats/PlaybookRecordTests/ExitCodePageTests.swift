@@ -4,10 +4,13 @@ import Testing
 
 @Suite struct ExitCodePageTests {
     @Test(
-        "docs/explanations/running.md has a row for each verdict, with its code and what it promises", arguments: Verdict.allCases
+        "docs/explanations/running.md has a row for each verdict, with its code and what it promises",
+        arguments: Verdict.allCases
     )
     func rows(verdict: Verdict) throws {
-        let path = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../../docs/explanations/running.md").path
+        let path = URL(filePath: #filePath).deletingLastPathComponent().appending(
+            path: "../../../docs/explanations/running.md"
+        ).path
         let whole = try String(contentsOfFile: path, encoding: .utf8)
         let page = try #require(whole.components(separatedBy: "\n## ").first { $0.hasPrefix("Exit codes") })
         let rows = page.split(separator: "\n").filter {

@@ -50,6 +50,7 @@ struct InputBinding {
         var scope = checked.scope
         resolution.apply(to: &scope, playbook.inputs)
         scope.readFile = Self.content
+        scope.predatesEscaping = request.saved?.savedPlan ?? .max <= 5 || request.history?.header.version ?? .max <= 10
         scope.expandHome = HomeFolder(environment).expand
         given.webhooks = GivenInputs.webhooks(of: playbook, scope, besides: names(of: playbook))
         return Bound(

@@ -182,8 +182,17 @@ extension ArgumentReader {
                 position.pass(text)
                 known.append(text)
             case .expression(let expression):
+                if escaping == .ifJSON, position.isInString, expression.joinsQuotedItems {
+                    report(.joinedJSONList(at: scalar.range(of: expression.position).firstLine))
+                    continue
+                }
                 guard let text = text(of: expression, in: scalar, as: wanted) else { continue }
-                known.append(position.fitting(text))
+                let fitted = position.fitting(text)
+                if escaping == .ifJSON, scope.predatesEscaping, fitted != text {
+                    report(.escapedSincePlan(at: scalar.range(of: expression.position).firstLine))
+                    return nil
+                }
+                known.append(fitted)
                 length += text.utf8.count
             }
             if sizeBudget != nil, length > SizeBudget.longestText {

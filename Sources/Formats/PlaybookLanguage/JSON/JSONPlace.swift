@@ -1,3 +1,5 @@
+import YAMLSyntax
+
 /// When the text that an expression inserts is escaped inside the strings of JSON.
 enum JSONEscaping {
     case never
@@ -66,4 +68,31 @@ extension Template {
         }
         return nil
     }
+}
+
+extension Expression {
+    /// Whether it is a `join` whose separator is meant to end one JSON string and to begin the next.
+    var joinsQuotedItems: Bool {
+        guard case .call(let call) = form, call.function == "join",
+            case .literal(.string(let separator))? = call.arguments.last?.form
+        else { return false }
+        return separator.hasPrefix("\"") && separator.hasSuffix("\"") && separator.contains(",")
+    }
+}
+
+extension Diagnostic {
+    static func joinedJSONList(at range: SourceRange) -> Diagnostic {
+        Diagnostic(
+            .wrongResultType, at: range,
+            "the quotation marks of this join would be escaped, so the JSON list would have only one string",
+            help: "replace the list, with its brackets, by ${{ json(…) }}")
+    }
+
+    static func escapedSincePlan(at range: SourceRange) -> Diagnostic {
+        Diagnostic(.evaluation, at: range, escapingIsNew)
+    }
+
+    static let escapingIsNew =
+        "this version escapes the text that is inserted into a JSON string, and the version that made the plan or "
+        + "began the run did not. Remove any escaping by hand, and then plan and run the playbook again"
 }

@@ -13,7 +13,7 @@ package struct DeclaredSecrets: Sendable {
         for start in text.indices where text[start] == UInt8(ascii: "$") && text[start...].starts(with: "${{".utf8) {
             let inner = text[(start + 3)...].prefix { $0 != UInt8(ascii: "}") && $0 != UInt8(ascii: "{") }
             let words = String(decoding: inner, as: UTF8.self).split {
-                !$0.isLetter && !$0.isNumber && !"._".contains($0)
+                !$0.isLetter && !$0.isNumber && !"._-".contains($0)
             }
             for path in words.map({ $0.split(separator: ".") }) where path.count > 1 && path[0] == KeyContent.secrets {
                 if names.contains(String(path[1])) { return String(path[1]) }

@@ -105,6 +105,11 @@ private final class SecretContent: Sendable {
             if let limit = reader.findings.first(where: { $0.code == .limit }) {
                 throw UnreadableContent(limit.message)
             }
+            if written.scope.predatesEscaping,
+                WrittenDocument(written.node, secretNames: names, in: written.scope) != nil
+            {
+                throw UnreadableContent(Diagnostic.escapingIsNew)
+            }
             let isEncoded = written.node.entries != nil && TemplateFile(written.node) == nil
             throw UnreadableContent(isEncoded ? "it is not valid base64 or hex" : "an expression cannot be evaluated")
         }

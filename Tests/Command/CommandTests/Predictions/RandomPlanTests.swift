@@ -61,11 +61,13 @@ extension Command {
             ended.expect(0, "scenes, 0 failed")
         }
 
-        @Test("Templates, users that cannot be converted, playbooks for contexts, and the history of a key")
-        func teams() async throws {
+        @Test(
+            "Templates, escaping, users that cannot be converted, playbooks for contexts, and the history of a key",
+            arguments: ["teams", "escaping"])
+        func teams(suite: String) async throws {
             let suites = "\(DocumentedPage.root)/Tests/Suites"
             let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
-            let script = "python3 -B '\(suites)/Plans/teams.py' \"$ETCD_PLAYBOOK\""
+            let script = "python3 -B '\(suites)/Plans/\(suite).py' \"$ETCD_PLAYBOOK\""
             let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(540))
             ended.expect(0, "scenes, 0 failed")
         }
