@@ -132,6 +132,13 @@ class Alerts(unittest.TestCase):
     def test_a_deleted_job_does_not_end_the_alert(self):
         self.expect(history([Run(1), Run(2, False, stays=1), Run(9)], 10), {2.5: TROUBLE, 8: TROUBLE, 9.5: None})
 
+    def test_a_new_prometheus_is_silent_about_an_old_failure(self):
+        series = history([Run(2.5, False), Run(26.5)], 32)
+        unseen = 30 * HOUR // STEP
+        for one in series:
+            one["values"] = " ".join(["_"] * unseen + one["values"].split()[unseen:])
+        self.expect(series, {30.1: None, 30.2: None, 31: None})
+
     def test_random_histories(self):
         for seed in range(8):
             chance, runs, start = random.Random(seed), [], 0.5

@@ -123,6 +123,15 @@ class Trouble(Scene):
             self.assertEqual(self.told(), [path])
         self.assertEqual(log.count("not 3"), 1, log)
 
+    def test_a_refusal_says_where_the_confirmation_goes(self):
+        self.member.start()
+        self.member.etcdctl("put", "old/a", "1")
+        steps = [{"action": "delete", "with": {"prefix": "old/"}}]
+        job = {"playbookText": json.dumps({"version": 2, "name": "purge", "steps": steps})}
+        log = " ".join(self.node.run(Release(self.member.values, jobs(backup=job)), "etcd-backup", 3).split())
+        self.assertIn("add --confirm purge to the args of the job shop/etcd-backup", log)
+        self.assertNotIn("next:", log)
+
     def test_a_stopped_run_does_not_advise_resume(self):
         self.member.start()
 

@@ -151,6 +151,12 @@ class Hooks(unittest.TestCase):
         self.assertEqual(
             found, [("/backups/shop/etcd-backup", True, True), ("/backups/shop/etcd-backup-hook", False, False)])
 
+    def test_a_hook_does_not_share_the_second_folder_either(self):
+        job = {"afterDeploy": True, "inputs": {"second_folder": "s3://copies/etcd/"}}
+        release = Release(APPLICATION, CLAIM, jobs(backup=job))
+        found = [pod.inputs["second_folder"] for pod in (release.pods | release.hooks).values()]
+        self.assertEqual(found, ["s3://copies/etcd/", "s3://copies/etcd-hook"])
+
     def test_files_arrive_as_they_were_saved(self):
         files = {"a/x.json": '\ufeff{"a": "<no value>"}\r\n', "b/x.json": "\x85\x7f\u2028 {{ x }}\n---\n", "ü 1": ""}
         release = Release(APPLICATION, CLAIM, jobs(backup={"files": files}))
@@ -287,6 +293,7 @@ class Refusals(unittest.TestCase):
         }.items():
             self.refuses(reason, *base, jobs(deploy={"files": files}))
         self.refuses("would scatter", *base, jobs(backup={"files": {"a": "folder: /a"}, "inputFiles": ["a"]}))
+        self.refuses("push out other", *base, jobs(deploy={"files": {"a": "second_folder: /a"}, "inputFiles": ["a"]}))
         self.refuses("not among its files", *base, jobs(deploy={"inputFiles": ["other.yaml"]}))
         self.refuses("a path among its files", *base, jobs(deploy={"playbook": "other.yaml"}))
         self.refuses("share a folder", *base, jobs(**{"deploy-hook": WEEKLY}))

@@ -74,7 +74,7 @@
   {{- fail (printf "The context of the job %s needs the addresses of the members. List them in etcd.endpoints." $job.id) -}}
 {{- end -}}
 {{- if gt (len $job.name) 52 -}}
-  {{- fail (printf "The name of the CronJob %s has more than 52 characters. Shorten the name of the job, or set fullnameOverride." $job.name) -}}
+  {{- fail (printf "The name of the CronJob %s has more than 52 characters. Shorten the name of the job, or set fullnameOverride. To keep the directories of existing backups, set it to %s." $job.name .root.Release.Name) -}}
 {{- end -}}
 {{- if $job.folder -}}
   {{- if not (or $backups.bucket $backups.claim $backups.node) -}}
@@ -100,6 +100,9 @@
   {{- $inputs := get $job.files (clean $path) | fromYaml -}}
   {{- if $inputs.Error -}}
     {{- fail (printf "The file %s of the job %s is not a YAML mapping of inputs. Check it with etcd-playbook validate --inputs." $path $job.id) -}}
+  {{- end -}}
+  {{- if and $job.afterDeploy $inputs.second_folder -}}
+    {{- fail (printf "With second_folder in the file %s, the deployments of the job %s would push out other backups there. Set it in jobs.%s.inputs, where the chart gives the hook its own folder." $path $job.id $job.id) -}}
   {{- end -}}
   {{- range $name, $_ := $inputs -}}
     {{- include "etcd-playbook.checkInput" (dict "job" $job "name" $name "where" (printf "The input %s in the file %s" $name $path)) -}}

@@ -65,6 +65,9 @@ not be called by other runs.
 {{- if .folder -}}
   {{- $_ := set (set $hook "folder" (printf "%s-hook" .folder)) "subpath" (printf "%s-hook" .subpath) -}}
 {{- end -}}
+{{- with dig "inputs" "second_folder" "" $hook -}}
+  {{- $_ := set $hook.inputs "second_folder" (printf "%s-hook" (trimSuffix "/" .)) -}}
+{{- end -}}
 {{- toJson (ternary $hook (omit $hook "heartbeat") (empty .schedule)) -}}
 {{- end -}}
 

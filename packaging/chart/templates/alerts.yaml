@@ -25,15 +25,18 @@ spec:
         {{- $failure := printf `kube_job_failed{namespace=%q, condition="true"}` $namespace }}
         {{- $owner := printf `kube_job_owner{namespace=%q, owner_kind="CronJob", owner_name=%q}` $namespace $job.name }}
         {{- $failed := printf "(%s == 1 and on (job_name) %s)" $failure $owner }}
+        {{- $age := add (include "etcd-playbook.seconds" $job.timeout) 3600 }}
+        {{- $recent := printf "time() - kube_job_created{namespace=%q} < %d" $namespace $age }}
         - alert: EtcdPlaybookJobNeedsAttention
           {{- /*
           1. A run has failed since the last success, also one that was started by hand.
-          2. A run has failed in the last 15 minutes. The next run of a frequent job must not hide an event.
+          2. A run has failed in the last 15 minutes. The next run of a frequent job must not hide an event. An old
+             failure also looks new after a gap in the metrics, so the run must be recent.
           3. The last scheduled run has not succeeded, and its Job has been deleted.
           */}}
           expr: |-
             (max(kube_job_created{namespace={{ quote $namespace }}} and on (job_name) {{ $failed }}) >= {{ $success }})
-            or count({{ $failed }} unless on (job_name) max_over_time({{ $failure }}[1h] offset 15m) == 1)
+            or count({{ $failed }} and on (job_name) {{ $recent }} unless on (job_name) max_over_time({{ $failure }}[1h] offset 15m) == 1)
             or (max(kube_cronjob_status_last_schedule_time{{ $selector }}) > {{ $success }} and max(kube_cronjob_status_active{{ $selector }}) == 0)
           for: 2m
           labels: {{ toJson $labels }}

@@ -27,6 +27,11 @@ struct JobPod: Sendable {
     /// Replaces the advice that would work only inside the pod.
     func adaptAdvice(of record: inout RunRecord) {
         record.attention = record.attention?.map(withWayToBackups)
+        if record.error?.next == .confirm {
+            let name = CommandWords.quoted(record.playbook.name)
+            record.error?.remedy = Remedy(
+                help: "if these changes are what you intend, add --confirm \(name) to the args of the job \(job)")
+        }
         guard losesJournal else { return }
         Self.dropResumption(from: &record.error)
         for index in record.steps.indices { Self.dropResumption(from: &record.steps[index].error) }

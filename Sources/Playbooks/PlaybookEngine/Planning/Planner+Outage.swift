@@ -14,7 +14,7 @@ extension Planner {
     ) async -> Plan {
         let start = ContinuousClock.now
         var plan = await plan(setting, waitingForLock: lockTimeout)
-        guard let timeout, plan.lacksContact else { return plan }
+        guard let timeout, plan.lacksContact, start.duration(to: .now) < timeout.duration else { return plan }
         let remark = "The cluster or the backup storage cannot be reached. Trying again for up to \(timeout)."
         setting.log.report(.remark(step: 0, remark))
         var pause = Duration.milliseconds(500)
