@@ -28,6 +28,9 @@ package struct Effect: Sendable, Hashable, Codable {
         package var new: [UInt8]?
         /// Whether the key is written from a secret, so that no flag shows either value.
         package var isSecret = false
+        /// Whether the key is written from a template. No flag shows the old value, because the template may have had a
+        /// secret.
+        package var isTemplate = false
         /// The paths of a JSON document that change. A plan shows them instead of either value.
         package var document: DocumentChange?
         /// The keys of its step whose new values come from an encrypted file.

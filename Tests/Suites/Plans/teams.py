@@ -145,7 +145,7 @@ def saved_plans_name_their_templates(scene):
         scene.expect(3, "run", "p", says=["the template db.json is missing"], DATABASE=PASSWORD)
         save(scene, "db.json", DOCUMENT)
         scene.expect(3, "run", "p", says=["the template db.json has changed"], DATABASE=PASSWORD)
-        (scene.folder / "reviewed").rename(scene.folder / "db.json")
+        save(scene, "db.json", (scene.folder / "reviewed").read_text().replace("\n", "\r\n"))
         if not others:
             (scene.folder / "main.yaml").unlink()
         scene.expect(0, "run", "p", DATABASE=PASSWORD)
@@ -173,6 +173,77 @@ def resume_uses_the_original_template(scene):
         assert json.loads(scene.etcd.keys()[prefix + "db"])["pool"] == 50
 
 
+def resume_needs_the_remaining_secrets(scene):
+    save(scene, "db.json", DOCUMENT)
+    secrets = SECRETS | {"early": {"env": "EARLY"}, "unused": {"env": "UNUSED"}}
+    unused = step("put", key="/unused", value="${{ secrets.unused }}")
+    for number, writer in enumerate(writers(TEMPLATE)):
+        scene.etcd.put("/shop/db", OLDER)
+        begun = step("put", key=f"/begun/{number}", value="${{ secrets.early }}")
+        watch = {**step("watch", key=f"/go/{number}", from_revision=1), "timeout": "10m"}
+        spared = [{"id": "off", "when": "false", **FIRST}, {"needs": ["off"], **unused}, {"when": "false", **unused}]
+        group = {"block": [writer], "rescue": [unused]}
+        last = writer if number % 2 else step("put", key="/last", value=TEMPLATE)
+        scene.write("main", [begun, watch, step("delete", key="/shop/db"), *spared, group, last], secrets=secrets)
+        variables = {"HOME": str(scene.folder), "ETCDCTL_ENDPOINTS": scene.endpoint}
+        variables |= {"DATABASE": PASSWORD, "EARLY": "early-secret"}
+        words = [TOOL, "run", "main.yaml", "--confirm=main", "--quiet"]
+        with subprocess.Popen(words, cwd=scene.folder, env=variables, stdin=subprocess.DEVNULL) as run:
+            while f"/begun/{number}" not in scene.etcd.keys() or not has_ended_a_step(scene):
+                assert run.poll() is None
+                time.sleep(0.02)
+            run.kill()
+        scene.etcd.put(f"/go/{number}", "1")
+        scene.expect(78, "resume", says=["DATABASE"], omits=["EARLY", "UNUSED"])
+        assert scene.etcd.keys()["/shop/db"] == OLDER
+        scene.expect(0, "resume", DATABASE=PASSWORD)
+        assert json.loads(scene.etcd.keys()["/shop/db"])["password"] == PASSWORD
+
+
+def has_ended_a_step(scene):
+    journal = max(scene.folder.rglob("*.jsonl"), key=lambda path: path.stat().st_mtime_ns)
+    return '"succeeded"' in journal.read_text()
+
+
+def old_passwords_stay_hidden(scene):
+    save(scene, "db.json", DOCUMENT)
+    save(scene, "db.conf", "pool=2\n")
+    moved = {"key": "/shop/moved", "value": TEMPLATE}
+    read, delete = {"get": {"key": "/shop/db"}}, {"delete": {"key": "/shop/db"}}
+    for steps in (
+            [step("sync", prefix="/shop/", keys=[moved])],
+            [step("sync", prefix="/shop/", allow_empty=True, keys=[{"when": "false", **moved}])],
+            [step("txn", then=[read, {"put": {"key": "/shop/db", "value": TEMPLATE}}])],
+            [step("txn", then=[read], **{"else": [{"put": moved}]})],
+            [step("txn", then=[read, delete, {"put": moved}])],
+            *[[writer] for writer in writers({"template": "db.conf"})],
+            [step("delete", key="/shop/db"), writers({"template": "db.conf"})[0]]):
+        scene.etcd.put("/shop/db", f"password={OLDER}")
+        scene.write("main", [{**one, "show-values": True} for one in steps], secrets=SECRETS)
+        for words in ["plan", "--show-values"], ["run", "--confirm=main"]:
+            scene.expect(0, *words, "main.yaml", "--verbose", omits=[OLDER], DATABASE=PASSWORD)
+        assert not any(OLDER in path.read_text() for path in scene.folder.rglob("*.jsonl")), steps
+    scene.etcd.put("/shop/db", PASSWORD)
+    scene.write("main", writers({"template": "db.conf"})[:1])
+    scene.expect(0, "plan", "main.yaml", "--show-values", says=["+ pool=2"], omits=[PASSWORD])
+    # The branch that runs has no secret, and the key has one.
+    branches = {"then": [{"put": {"key": "/shop/db", "value": "x"}}], "else": [{"put": {**moved, "key": "/shop/db"}}]}
+    scene.write("main", [step("txn", **branches)], secrets=SECRETS)
+    scene.expect(0, "plan", "main.yaml", "--show-values", omits=["with a secret", PASSWORD], DATABASE=OLDER)
+
+
+def documents_without_the_cluster(scene):
+    save(scene, "db.json", DOCUMENT)
+    scene.etcd.put("/shop/db", json.dumps({"pool": 20, "password": OLDER}))
+    scene.expect(0, "do", "record-state", "to=state.yaml", "prefixes=/")
+    scene.expect(0, "do", "snapshot", "to=backup.db")
+    for writer in writers(TEMPLATE):
+        scene.write("main", [{**writer, "show-values": True}], secrets=SECRETS)
+        for source, says in ("backup.db", ["~ pool: 50", "? password"]), ("state.yaml", ["? pool: 50", "old value"]):
+            words = ["plan", "main.yaml", "--against", source, "--show-values", "--detailed-exitcode"]
+            scene.expect(2, *words, says=says, omits=["no change", OLDER])
+
+
 def files_are_not_templates(scene):
     save(scene, "db.json", DOCUMENT)
     save(scene, "bare.json", '{"/shop/db": ${{ json(secrets.database) }}}')
@@ -193,11 +264,21 @@ def files_are_not_templates(scene):
 
 def edges_of_secrets(scene):
     user = step("user-add", user="shop", password={"env": "DATABASE"})
-    for writer in writers(SECRET)[0], user, step("auth-bootstrap", users=[{**ROOT, "password": {"env": "DATABASE"}}]):
+    bootstrap = step("auth-bootstrap", users=[{**ROOT, "password": {"env": "DATABASE"}}])
+    for writer in *writers(SECRET), user, bootstrap:
         scene.write("main", [FIRST, writer], secrets=SECRETS)
         for secret in PASSWORD + " ", " " + PASSWORD, PASSWORD + "\r", PASSWORD + "\n", "\u200b" + PASSWORD:
             scene.expect(78, "run", "main.yaml", "--confirm=main", says=["remove that character"], DATABASE=secret)
     assert scene.etcd.keys() == {} and scene.etcd.access() == set()
+    # A step that would not write the secret accepts it.
+    scene.etcd.put("/shop/db", PASSWORD + "\n")
+    for writer in writers(SECRET):
+        if writer["action"] != "txn":
+            scene.write("main", [writer], secrets=SECRETS)
+            scene.expect(0, "run", "main.yaml", "--confirm=main", DATABASE=PASSWORD + "\n")
+    scene.write("main", [step("put", key="/shop/db", value={"env": "DATABASE"}, only_if="absent"), FIRST])
+    scene.expect(0, "run", "main.yaml", DATABASE=OLDER + "\n")
+    assert scene.etcd.keys() == {"/shop/db": PASSWORD + "\n", "/first": "1"}
     for source in {"file": "password"}, {"command": ["cat", "password"]}:
         scene.write("main", writers(SECRET)[:1], secrets={"database": source})
         for content, value in (PASSWORD + "\r\n\n", PASSWORD), (f" {PASSWORD}\nb \n", f" {PASSWORD}\nb "):
@@ -366,6 +447,7 @@ if __name__ == "__main__":
     main([
         templates_are_checked, templates_as_people_save_them, templates_in_each_place, what_plans_show_of_templates,
         plans_without_the_secret, saved_plans_name_their_templates, resume_uses_the_original_template,
+        resume_needs_the_remaining_secrets, old_passwords_stay_hidden, documents_without_the_cluster,
         files_are_not_templates, edges_of_secrets, users_are_not_converted, passwords_only_for_new_users,
         plans_of_readers, playbooks_for_contexts, history_of_a_key, user_of_a_certificate, repeated_operations,
         computed_sizes, files_of_other_tools])

@@ -112,12 +112,13 @@ package struct PlaybookCopy: Sendable, Codable {
     ///
     /// - Parameter path: the playbook's own.
     func changedFiles(_ path: String) -> [String] {
-        zip([path] + otherFiles.map(\.name), digests + templateDigests.map(\.digest)).filter { name, digest in
+        let ofSteps = zip([path] + included.map(\.name), digests).filter { name, digest in
             guard name == path || !BuiltInPlaybook.isNamed(by: name) else { return false }
             guard let now = try? YAMLFile.read(name) else { return true }
             return PlaybookFiles.digest(
                 name == path ? now : Array(YAMLDocument.decode(now, name: name).source.text.utf8)) != digest
         }.map(\.0)
+        return ofSteps + templateDigests.filter { $0.unchangedText == nil }.map(\.name)
     }
 
     /// Whether a package has installed the file, so that it says nothing about what the operator wants.

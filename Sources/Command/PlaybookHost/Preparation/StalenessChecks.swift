@@ -1,4 +1,5 @@
 import PlaybookEngine
+import PlaybookLanguage
 package import PlaybookRecord
 import SystemTools
 import YAMLSyntax
@@ -62,9 +63,9 @@ extension SessionFailure {
 
 extension SavedPlan.Template {
     /// The text of its file; nil if that is missing, or has another digest now.
-    fileprivate var unchangedText: SourceText? {
+    var unchangedText: SourceText? {
         guard let bytes = try? YAMLFile.read(name) else { return nil }
-        let source = YAMLDocument.decode(bytes, name: name).source
+        let source = TemplateFile.decode(bytes, name: name).source
         return PlaybookFiles.digest(Array(source.text.utf8)) == digest ? source : nil
     }
 }

@@ -186,7 +186,7 @@ struct IncludeResolver {
     /// The text and the number of a new template; nil after a finding.
     private mutating func add(template file: IncludedFile, at node: Node) -> (source: SourceText, number: Int)? {
         guard count(file, at: node) else { return nil }
-        let (source, problem) = YAMLDocument.decode(file.bytes, name: file.name)
+        let (source, problem) = TemplateFile.decode(file.bytes, name: file.name)
         templates.append(source)
         sources.append(source.onlyExpressions)
         guard let problem else { return (source, sources.count) }

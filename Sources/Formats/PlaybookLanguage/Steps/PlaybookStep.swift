@@ -39,6 +39,14 @@ package struct PlaybookStep: Sendable {
     package var expectedError: ExpectedError?
     /// Whether values read from the cluster may be shown.
     package var showsValues: Bool
+    /// Whether one of its values has a secret, or may have had one: a template, or a file among the `keys` of `sync`.
+    /// An entry that `when` leaves out counts, too.
+    package var mentionsSecret: Bool {
+        arguments.hasSecretValue || arguments.hasTemplate || arguments["keys"]?.namesAFile == true
+    }
+    /// Whether ``showsValues`` also holds for what it reads or deletes. In a step with a secret, any of that may be
+    /// the old password, even under another key.
+    package var showsOldValues: Bool { showsValues && !mentionsSecret }
     /// The name of the included file that contains the step; nil for the playbook's own file.
     package var file: String?
     /// The position of the step, at its action's name.

@@ -23,12 +23,24 @@ package struct TemplateFile {
         self.text = text
     }
 
+    /// The text of a template's file, which is what is evaluated, stored and hashed. As in YAML, the line ends of a
+    /// checkout do not change it.
+    package static func decode(_ bytes: [UInt8], name: String) -> (source: SourceText, problem: SyntaxProblem?) {
+        let (source, problem) = YAMLDocument.decode(bytes, name: name)
+        var text: [UInt8] = []
+        for byte in source.text.utf8 {
+            // All returns before a line feed go, so that a stored copy gives the same text again.
+            while byte == 0x0A, text.last == 0x0D { text.removeLast() }
+            text.append(byte)
+        }
+        return (SourceText(name: name, text: String(decoding: text, as: UTF8.self)), problem)
+    }
+
     /// What takes the place of the path in the playbook's tree.
     ///
     /// - Parameter file: the number of the template among the files of the playbook.
     static func node(path: Node, _ source: SourceText, file: Int) -> Node {
-        // As in YAML, the line ends of a checkout do not change the value.
-        let text = String(decoding: Array(source.text.utf8).replacing([0x0D, 0x0A], with: [0x0A]), as: UTF8.self)
+        let text = source.text
         // The text is a block scalar whose header would be in the line before the first one.
         let scalar = Scalar(text, style: .literal, start: SourcePosition(line: 0, column: 1), raw: "\n" + text)
         let entries = [

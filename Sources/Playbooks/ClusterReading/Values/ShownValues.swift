@@ -34,7 +34,7 @@ package enum ShownValues: Sendable {
     /// The lines for an effect; nil if its values are not shown.
     ///
     /// - Parameters:
-    ///   - hasOldValues: false for a recorded state, which has only stand-ins for them.
+    ///   - hasOldValues: false for a recorded state, which has only stand-ins for them, and if they must stay hidden.
     ///   - redact: removes secrets, before one can be divided between lines.
     package func diff(of effect: Effect, hasOldValues: Bool = true, _ redact: (String) -> String) -> [String]? {
         if let document = effect.contents.document {

@@ -6,6 +6,9 @@ package import PlaybookEngine
 package import PlaybookRecord
 
 extension RecordedState {
+    /// How much of a backup's JSON values stays in memory, so that a plan can name the paths that change.
+    private static let mostDocumentBytes = 128 << 20
+
     /// What a backup shows: all keys, leases, users and roles, but not the state of the members.
     package init(_ backup: OpenedBackup, taken: Timestamp) async throws(BackupProblem) {
         self = try await backup.read { database throws(SnapshotError) in
@@ -25,12 +28,18 @@ extension RecordedState {
                 }
             }
             state.access = access
+            var documentBytes = 0
             try database.forEachKey { key in
                 state.keys.append(
                     Key(
                         KeyValue(
                             key: key.key, value: key.value, createRevision: key.createRevision,
                             modRevision: key.modRevision, version: key.version, lease: key.lease)))
+                let first = key.value.first { $0 > UInt8(ascii: " ") }
+                if first == UInt8(ascii: "{") || first == UInt8(ascii: "["), documentBytes < Self.mostDocumentBytes {
+                    documentBytes += key.value.count
+                    state.keys[state.keys.count - 1].document = key.value
+                }
             }
             state.sortKeys()
             return state

@@ -75,16 +75,25 @@ extension Effect {
             after: KeyWords.adding(lease: written.lease, to: "a value with a secret"), contents: contents)
     }
 
-    /// The same write with the paths that it changes, if its value is a JSON document.
+    /// The same write with the paths that it changes, if its value is a JSON document. It also marks a template.
     func namingPaths(of content: KeyContent?, replacing found: KeyValue?) -> Effect {
-        guard let content, content.isDocument else { return self }
         var effect = self
+        effect.contents.isTemplate = content?.isTemplate == true
+        guard let content, content.isDocument else { return effect }
         effect.contents.document = content.change(from: found.map(DocumentChange.OldValue.init) ?? .absent)
-        if !content.missingSecrets.isEmpty, effect.contents.document?.mayBeEqual != false, found != nil {
+        if content.bytes == nil, effect.contents.document?.mayBeEqual != false, found != nil {
             effect.certainty = .may("it cannot be compared without its secret")
         }
         return effect
     }
+}
+
+extension KeyContent {
+    /// Whether ``Effect/namingPaths(of:replacing:)`` needs it.
+    var isDocumentOrTemplate: Bool { isDocument || isTemplate }
+
+    /// Whether a plan that reads no secrets can compare nothing of it.
+    var isOpaque: Bool { hasSecret && !isDocument }
 }
 
 extension DocumentChange.OldValue {

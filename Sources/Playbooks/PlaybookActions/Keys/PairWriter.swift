@@ -37,7 +37,7 @@ struct PairWriter: Sendable {
     var comparesLeases = false
     /// The keys whose values have secrets.
     var secretKeys: Set<[UInt8]> = []
-    /// The values whose paths a plan names, by their keys.
+    /// The templates and the JSON values with secrets, by their keys.
     var documents: [[UInt8]: KeyContent] = [:]
 
     /// What becomes of the lease that a key has in its source.

@@ -122,7 +122,7 @@ struct Put: Action, ReadsKeys, ReadsAhead, AcceptsPlaceholders, Batching {
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> KeyValue? {
         if let lease = fields.lease { try await cluster.expectLeases([lease.id]) }
         let found = try await cluster.get(GetRequest(.key(fields.key.bytes))).keyValues.first
-        if var pair = found, fields.hasSecret, cluster.isRecorded {
+        if var pair = found, fields.value?.isOpaque == true, cluster.isRecorded {
             // Such a plan has not read the secret, so it takes a key that exists for unchanged, as it does a password.
             cluster.assumePasswords()
             pair.value = fields.request.value

@@ -38,14 +38,14 @@ struct PutBatch: Action, ReadsKeys {
             let request = fields.request
             if requests[request.key] == nil { order.append(request.key) } else if keepsExisting { continue }
             requests[request.key] = request
-            documents[request.key] = fields.value?.isDocument == true ? fields.value : nil
+            documents[request.key] = fields.value?.isDocumentOrTemplate == true ? fields.value : nil
         }
         if let lock = cluster.lockKey, requests[lock] != nil { throw .ownLock("\(KeyText(lock))") }
         try await cluster.expectLeases(requests.values.lazy.map(\.lease))
         let pairs = KeyPairs(
             order.compactMap { requests[$0] }.map { KeyFile.Pair(key: $0.key, value: $0.value, lease: $0.lease) })
         let secretKeys = secretValues.keys
-        if cluster.isRecorded, !secretKeys.isEmpty { cluster.assumePasswords() }
+        if cluster.isRecorded, secretValues.contains(where: \.content.isOpaque) { cluster.assumePasswords() }
         var writer = PairWriter(
             source: "the loop", existing: keepsExisting ? .keep : .overwrite, batch: puts.first?.batch ?? 1
         ) { _, take throws(StepFailure) in

@@ -127,6 +127,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     /// - Parameter missing: the leases of the file that this cluster does not have.
     private func changes(missing: Set<Int64>, _ cluster: ClusterReader) async throws(StepFailure) -> SyncChanges {
         var changes = SyncChanges(below: prefix.bytes, showsValues: cluster.showsValues, hiding: keys?.hiddenKeys ?? [])
+        changes.showsDeletedValues = cluster.showsOldValues
         changes.documents = keys?.documents ?? [:]
         let unhashed = secretValues.keys
         changes.unhashedKeys = unhashed
@@ -232,7 +233,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         comparison.changedKeys = cluster.changedKeys
         comparison.leases = CopiedLeases(missing: missing, makesPermanent: missingLease == .permanent)
         comparison.secretKeys = keys?.hiddenKeys ?? []
-        if cluster.isRecorded, let secrets = keys?.secretKeys, !secrets.isEmpty {
+        if cluster.isRecorded, let secrets = keys?.assumedKeys, !secrets.isEmpty {
             // Such a plan has not read the secrets, so it takes a key that exists for unchanged, as it does a password.
             cluster.assumePasswords()
             comparison.comparable = { found, value in

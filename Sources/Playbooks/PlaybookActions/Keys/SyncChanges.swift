@@ -23,7 +23,9 @@ struct SyncChanges: Sendable {
     private let secretKeys: Set<[UInt8]>
     /// Those of them with named secrets, which no digest has either.
     var unhashedKeys: Set<[UInt8]> = []
-    /// The values whose paths a plan names, by their keys.
+    /// Whether the values of deleted keys are shown, too.
+    var showsDeletedValues = false
+    /// The templates and the JSON values with secrets, by their keys.
     var documents: [[UInt8]: KeyContent] = [:]
     var decrypted = DecryptedKeys.listed([])
     /// The leases of the file that the cluster does not have, and what the step does with their keys.
@@ -102,7 +104,7 @@ struct SyncChanges: Sendable {
     func effect(_ write: MirrorWrite) -> Effect {
         let key = KeyText(write.key)
         guard let value = write.value else {
-            return .deletion(of: write.found ?? KeyValue(key: write.key, value: []), showsValues: showsValues)
+            return .deletion(of: write.found ?? KeyValue(key: write.key, value: []), showsValues: showsDeletedValues)
         }
         if unhashedKeys.contains(write.key) {
             return .secretWrite("put:\(key)", of: KeyValue(key: write.key, value: []), replacing: write.found)

@@ -47,12 +47,14 @@ extension [SyncedKey] {
     /// The keys whose old and new values no report shows.
     var hiddenKeys: Set<[UInt8]> { Set(filter(\.value.isHidden).map(\.key.bytes)) }
 
-    /// Those of them whose values a plan without the cluster does not know.
-    var secretKeys: Set<[UInt8]> { Set(filter(\.value.isSecret).map(\.key.bytes)) }
+    /// Those of them of whose values a plan without the cluster can compare nothing.
+    var assumedKeys: Set<[UInt8]> { Set(filter { $0.value.isFromFile || $0.value.content.isOpaque }.map(\.key.bytes)) }
 
-    /// The values whose paths a plan names, by their keys.
+    /// The templates and the JSON values with secrets, by their keys.
     var documents: [[UInt8]: KeyContent] {
-        Dictionary(filter(\.value.content.isDocument).map { ($0.key.bytes, $0.value.content) }) { first, _ in first }
+        Dictionary(filter(\.value.content.isDocumentOrTemplate).map { ($0.key.bytes, $0.value.content) }) { first, _ in
+            first
+        }
     }
 
     /// What is wrong with the argument `keys` of a step with this prefix.

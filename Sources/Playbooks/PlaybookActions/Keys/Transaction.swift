@@ -63,6 +63,7 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsPlaceholders 
     ]
     static let traits: Set<ActionTrait> = [.canDestroy, .seesLock, .writesGivenValues, .comparesMembers]
     static let isIdempotent = false
+    static let serverChoosesWrites = true
     static let placeholders = Put.placeholders
 
     @ArgumentGroup var fields: TransactionFields
@@ -142,6 +143,8 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsPlaceholders 
             if case .put(let written, let found)? = edit {
                 if secretKeys.contains(written.key) {
                     effect = .secretWrite(step.path, of: written, replacing: found)
+                    // The secret is in another branch. The key may still have it, so only the words change.
+                    if values[step.path]?.hasSecret == false { effect.after = KeyWords.size(written) }
                     edit = .put(written.withoutSecret, replacing: found)
                 }
                 effect = effect.namingPaths(of: values[step.path], replacing: found)

@@ -144,6 +144,9 @@ package final class ClusterReader: KeyReader {
     /// Whether reports may show values of the cluster.
     package var showsValues: Bool { context.demand.showsValues }
 
+    /// Whether that also holds for the values that the step deletes.
+    package var showsOldValues: Bool { context.demand.showsOldValues }
+
     /// Whether the step, which runs again, wrote this file before the run was interrupted.
     package func hasWritten(_ effect: String) -> Bool { context.recovery.before.filesWritten.contains(effect) }
 

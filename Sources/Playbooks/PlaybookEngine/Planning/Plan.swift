@@ -14,6 +14,8 @@ package struct Plan: Sendable {
     package var steps: [PlannedStep]
     /// The files and backups that the steps read.
     package var sourceFiles: Set<String> = []
+    /// For a resumed run, the secrets in the values of the steps that can still run.
+    var remainingSecrets: [SecretReference] = []
     package var quorum: QuorumMargin?
     /// Why a guard refuses a step of the plan; nil if none does.
     package var refusal: StepFailure?

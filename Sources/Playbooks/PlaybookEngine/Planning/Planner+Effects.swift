@@ -50,7 +50,7 @@ extension Planner {
             outputs[name] = ready.outputs[name]
         }
         if model.hasNewIDs || !model.keys.isEmpty { outputs = outputs.filter { !Placeholder.isIn($0.value) } }
-        planned.record.outputs = RecordedOutput.list(outputs, showingValues: step.showsValues)
+        planned.record.outputs = RecordedOutput.list(outputs, showingValues: step.showsOldValues)
     }
 
     /// Whether an earlier step writes, or may write, the file from which a step takes its keys.
@@ -114,8 +114,11 @@ extension Planner {
     }
 
     private func diff(of effect: Effect, in step: PlaybookStep, showing shown: ShownValues) -> [String]? {
+        // A step that renames a key with a secret deletes the old password.
+        if case .all = shown, effect.after == nil, effect.contents.old != nil, step.mentionsSecret { return nil }
+        let showsOld = configuration.cluster.recorded == nil && !effect.contents.isTemplate
         let lines = shownValues(of: effect, in: step, asked: shown)
-            .diff(of: effect, hasOldValues: configuration.cluster.recorded == nil, configuration.host.redact)
+            .diff(of: effect, hasOldValues: showsOld, configuration.host.redact)
         return model.hasNewIDs ? lines?.map(Placeholder.shown) : lines
     }
 

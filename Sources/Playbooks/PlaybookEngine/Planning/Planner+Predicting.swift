@@ -15,6 +15,7 @@ extension Planner {
         var context = StepContext(
             run: configuration, step: step.number, scope: scope.current, client: client, clusterID: view?.id)
         context.demand.showsValues = step.showsValues
+        context.demand.showsOldValues = step.showsOldValues
         context.demand.expectsError = step.expectedError != nil
         let isBound = configuration.reporting.isSaved || configuration.consent.approval?.saved?.review != nil
         context.demand.mostChangedKeys =

@@ -27,6 +27,22 @@ extension Planner {
         return true
     }
 
+    /// Notes the secrets in the values of a step that can still run. As in a new run, those of a step whose failure the
+    /// playbook handles are not needed in advance.
+    mutating func noteRemainingSecrets(of step: PlaybookStep, _ place: Placement) {
+        guard let earlierRun, configuration.playbook.mayWriteSecrets,
+            earlierRun.known(\.step, at: place.path(of: step)) == nil
+        else { return }
+        if earlierRun.earlierAttempt(at: place.path(of: step)).calls.isEmpty {
+            do throws(StepOutcome) { _ = try condition(of: step, place) } catch {
+                if error.status == .skipped, let id = scope.id(of: step) { statuses[id] = .skipped }
+                guard error.status == .undetermined else { return }
+            }
+        }
+        guard !place.isConditional, place.failureEffect == .endsRun, step.onFailure == .stop else { return }
+        remainingSecrets += secretsOfValues(of: step)
+    }
+
     /// The uncertainties of a group that the run had started; nil if it had not.
     func entered(_ step: PlaybookStep, _ place: Placement) throws(StepOutcome) -> [String]? {
         guard let before = earlierRun?.known(\.group, at: place.path(of: step)) else { return nil }

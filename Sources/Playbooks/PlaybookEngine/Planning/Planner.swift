@@ -17,6 +17,10 @@ package struct Planner: PlaybookWalk {
     var loops = UncertainLoops()
     /// What an interrupted run has done; nil for a new run.
     let earlierRun: ResumeCursor?
+    /// See ``Plan/remainingSecrets``.
+    var remainingSecrets: [SecretReference] = []
+    /// Whether the plan shows values from the cluster, among which may be the predecessor of a secret.
+    let mayShowOldSecrets: Bool
     var statuses: [String: StepRecord.Status] = [:]
     /// Why steps may not succeed although the run continues, by step id. Steps that need one of them may not run.
     var uncertainSteps: [String: Set<String>] = [:]
@@ -40,6 +44,7 @@ package struct Planner: PlaybookWalk {
             isComplete: configuration.history != nil || configuration.consent.approval?.saved?.savedPlan != 1)
         changes = PlannedChanges(ofLock: configuration.touchedByLock)
         earlierRun = configuration.history.map { ResumeCursor($0, configuration.playbook) }
+        mayShowOldSecrets = configuration.mayShowOldSecrets
         var names = configuration.scope
         names.readsSecretFiles = configuration.client != nil
         if let read = names.readFile {
@@ -92,6 +97,7 @@ package struct Planner: PlaybookWalk {
             for step in configuration.playbook.steps { addUnreached(step, .top) }
         }
         plan.steps = planned
+        plan.remainingSecrets = remainingSecrets
         plan.comparison = comparison
         plan.stepWarnings = await missingPasswordWarnings()
         let refused = planned.first { $0.record.status == .refused && $0.record.error != nil }
@@ -130,6 +136,7 @@ package struct Planner: PlaybookWalk {
 
     mutating func visitAction(_ step: PlaybookStep, _ place: Placement) async -> StepFailure? {
         let early = ahead.take(step, at: place)
+        noteRemainingSecrets(of: step, place)
         if recall(step, place) { return nil }
         let index = planned.count
         await planAction(step, place, early)

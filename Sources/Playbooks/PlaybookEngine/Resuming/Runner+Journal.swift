@@ -97,7 +97,7 @@ extension Runner {
             let again = await result(of: step, place, earlierReadRevision: revision)
             if again.failure == nil, outputs.allSatisfy({ $0 == CommonOutput.revision || again.outputs[$0] == $1 }) {
                 outputs.merge(again.outputs) { known, _ in known }
-                record.outputs = RecordedOutput.list(outputs, showingValues: step.showsValues)
+                record.outputs = RecordedOutput.list(outputs, showingValues: step.showsOldValues)
                 record.notes.append("read again when the run was resumed, because the journal does not store values")
             }
         }

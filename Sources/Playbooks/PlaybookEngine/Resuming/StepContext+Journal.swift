@@ -21,7 +21,7 @@ extension ChangeExecutor {
             guards: verdicts, seen: seen,
             outputs: repeatsOutputs
                 ? [:]
-                : predictedOutputs.values.mapValues { JournalValue($0, showingValues: context.demand.showsValues) })
+                : predictedOutputs.values.mapValues { JournalValue($0, showingValues: context.demand.showsOldValues) })
         intent.repeatsOutputs = repeatsOutputs ? true : nil
         intent.quorum = margin
         intent.after = context.log.newestRevision

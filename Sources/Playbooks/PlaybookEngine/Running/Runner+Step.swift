@@ -182,7 +182,8 @@ extension Runner {
             overview: client, clusterID: plan.view?.id)
         let uses = configuration.uses(of: step)
         context.demand = ReadDemand(
-            showsValues: step.showsValues, usesValues: uses.values, usesKeys: uses.keys,
+            showsValues: step.showsValues, showsOldValues: step.showsOldValues, usesValues: uses.values,
+            usesKeys: uses.keys,
             need: configuration.survey.needs[step.number] ?? .members, expectsError: step.expectedError != nil,
             mostChangedKeys: configuration.consent.approval?.saved?.review == nil ? 0 : ChangedKeys.mostBound)
 
@@ -254,7 +255,7 @@ extension Runner {
         outputs = result.outputs
         if result.failure == nil, step.expectedError == nil { outputs.merge(log.totals) { $1 } }
         if log.changed, outputs[CommonOutput.changed] != nil { outputs[CommonOutput.changed] = .bool(true) }
-        record.outputs = RecordedOutput.list(outputs, showingValues: step.showsValues)
+        record.outputs = RecordedOutput.list(outputs, showingValues: step.showsOldValues)
         scope.record(step, status: record.status, outputs: outputs)
     }
 

@@ -106,6 +106,7 @@ package struct Runner: PlaybookWalk {
         plan.quorum = left.quorum
         plan.observed = left.observed
         plan.difference = left.difference
+        plan.remainingSecrets = left.remainingSecrets + left.steps.flatMap(\.secretsOfOpenValues)
         plan.failure = otherCluster(left.view, configuration) ?? left.failure ?? left.refusal
         if plan.failure?.kind == .denied, let help = await runner.ownPasswordHelp() { plan.failure?.help = help }
         let changed = await ChangedSources(left, configuration)
@@ -256,7 +257,7 @@ package struct Runner: PlaybookWalk {
         let logins = plan.steps.filter { $0.record.status != .skipped }.compactMap { scope.login(of: $0.step)?.value }
         return await configuration.host.secrets.missing(
             of: plan.steps.flatMap { ($0.action?.secretReferences ?? []) + $0.secretsOfOpenValues }
-                + logins.map(\.password))
+                + plan.remainingSecrets + logins.map(\.password))
     }
 }
 

@@ -8,6 +8,8 @@ import PlaybookRecord
 struct ReadDemand {
     /// Whether values read from the cluster may be shown.
     var showsValues = false
+    /// See ``PlaybookStep/showsOldValues``.
+    var showsOldValues = false
     /// Whether an expression or a report can use values read from the cluster.
     var usesValues = true
     /// Whether an expression or a report needs all keys that are read.

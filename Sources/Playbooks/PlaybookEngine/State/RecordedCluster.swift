@@ -68,11 +68,14 @@ final class RecordedCluster: ClusterSource {
             count: Int64(found.count))
     }
 
-    /// The pair with `value` if the key has it, and otherwise with a stand-in that differs from it.
+    /// The pair with `value` if the key has it, and otherwise with its document, or a stand-in that differs from it.
     func comparable(_ found: KeyValue, with value: [UInt8]) -> KeyValue {
         var pair = found
-        if state.keys(in: .key(found.key))?.first?.holds(value) == true {
+        let key = state.keys(in: .key(found.key))?.first
+        if key?.holds(value) == true {
             pair.value = value
+        } else if let document = key?.document {
+            pair.value = document
         } else if pair.value == value {
             pair.value = Array(repeating: 0xFE, count: value.count)
         }

@@ -49,6 +49,8 @@ package protocol Action: ArgumentSet {
     var secretReferences: [SecretReference] { get }
     /// The values with secrets that it writes or compares. The engine reads these secrets for it.
     var secretValues: [SecretValue] { get }
+    /// Whether its call can write other values than the predicted ones, because the server chooses among them.
+    static var serverChoosesWrites: Bool { get }
 
     /// Determines the outcome of changing calls that an interrupted process or an earlier attempt made; changes nothing.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement
@@ -88,6 +90,7 @@ extension Action {
     package func reads(in view: ClusterView?) -> [Subject] { reads }
     package var secretReferences: [SecretReference] { secretValues.references }
     package var secretValues: [SecretValue] { [] }
+    package static var serverChoosesWrites: Bool { false }
 
     package func predictAttempt(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> { try predict(seen) }
 

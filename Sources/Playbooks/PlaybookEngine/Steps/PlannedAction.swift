@@ -64,6 +64,7 @@ extension Action {
         let seen = try await observe(ClusterReader(context))
         let isAttempted = context.demand.expectsError || context.run.plainWrite != nil
         let prediction = isAttempted ? try predictAttempt(seen) : try predict(seen)
+        try await expectCleanSecrets(in: prediction.effects, ClusterReader(context))
         return ActionPlan(action: self, seen: seen, prediction: prediction)
     }
 

@@ -1,4 +1,5 @@
 import ClusterReading
+import EtcdClient
 package import PlaybookLanguage
 import PlaybookRecord
 
@@ -33,7 +34,6 @@ package struct SecretValue: Sendable {
                 missing.append(error.message)
                 continue
             }
-            if isWritten { try secret.expectCleanEdges(from: reference) }
             secrets.append(secret.reveal())
         }
         guard missing.isEmpty else { return content.reveal(only: secrets, missing: missing) }
@@ -61,9 +61,9 @@ extension [SecretValue] {
 extension KeyContent {
     /// The bytes; a placeholder where no secret is read, which is in checks and in a plan without the cluster.
     ///
-    /// The placeholder for a missing secret is another one, so that it is never taken for the value that a key has.
+    /// The placeholder for a JSON document is another one, so that it is never taken for the value that a key has.
     package var bytesOrPlaceholder: [UInt8] {
-        bytes ?? (missingSecrets.isEmpty ? Placeholder.value : Placeholder.value + [0])
+        bytes ?? (isDocument ? Placeholder.value + [0] : Placeholder.value)
     }
 }
 
@@ -88,5 +88,18 @@ extension Action {
         for value in secretValues where value.content.bytes == nil && context.plan?.recorded == nil {
             try await value.reveal(in: context)
         }
+    }
+
+    /// Throws if these effects may write a secret that has something invisible at its edge.
+    func expectCleanSecrets(in effects: [Effect], _ cluster: ClusterReader) async throws(StepFailure) {
+        let values = secretValues.filter { $0.isWritten && $0.content.bytes != nil }
+        guard !values.isEmpty, !effects.isEmpty else { return }
+        let writes = effects.filter { $0.after != nil }.map(\.change)
+        let keys = Set(writes.compactMap(\.singleKey))
+        let ranges = writes.filter { $0.singleKey == nil }.compactMap(\.keyRange)
+        let written = values.filter { value in
+            Self.serverChoosesWrites || keys.contains(value.key) || ranges.contains { $0.contains(value.key) }
+        }
+        for reference in written.references { try await cluster.expectCleanEdges(of: reference) }
     }
 }

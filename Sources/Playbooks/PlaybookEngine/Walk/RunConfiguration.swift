@@ -135,7 +135,7 @@ struct PlaybookSurvey {
         }
         needs = Dictionary(steps.map { ($0.number, Self.need(of: $0, catalog)) }, uniquingKeysWith: max)
         count = steps.count
-        showingValues = Set(steps.filter(\.showsValues).map(\.number))
+        showingValues = Set(steps.filter(\.showsOldValues).map(\.number))
     }
 
     /// What must be observed for a step. Expressions and loops can ask about any member.
