@@ -50,8 +50,8 @@ extension EtcdError.Code {
     public static let responseTooLarge = Self("response-too-large", .connection)
     /// A server is older than the configuration accepts.
     public static let oldCluster = Self("old-cluster", .client)
-    /// The fence of the client does not hold, so nothing was written.
-    package static let fenced = Self("fenced", .client)
+    /// The fence of the client does not hold, as after a leader's term, so nothing was written.
+    public static let fenced = Self("fenced", .client)
     /// Another cluster responds than before, or the same one with an older state, as after a restore. Read everything
     /// again that you know from it.
     public static let otherCluster = Self("other-cluster", .client)
