@@ -88,6 +88,11 @@ public struct EtcdLeader: Sendable {
             leadership.term.end()
             board.resign()
         }
-        try await work(leadership)
+        // The work may take long to end, and another candidate can lead by then.
+        try await withTaskCancellationHandler {
+            try await work(leadership)
+        } onCancel: {
+            board.resign()
+        }
     }
 }

@@ -112,6 +112,7 @@ package final class ServiceLoop: Sendable {
     /// Returns when a key does not exist.
     package func waitUntilAbsent(_ key: [UInt8]) async throws {
         struct Absent: Error {}
+        defer { board.noteEndOfWatch() }
         var known = FollowedKeys()
         do {
             try await follower(of: .key(key)).run(&known) { events in

@@ -7,6 +7,8 @@ package final class StatusBoard: Sendable {
         var status = EtcdServiceStatus(.starting, since: .now)
         /// The phase while nothing disturbs the service.
         var role = EtcdServiceStatus.Phase.active
+        /// Whether an open watch has last found the service's keys current.
+        var isConfirmed = false
         var followers: [Int: AsyncStream<EtcdServiceStatus>.Continuation] = [:]
         var lastFollower = 0
 
@@ -37,7 +39,7 @@ package final class StatusBoard: Sendable {
         }
     }
 
-    /// Notes that a leader's work has ended. A disturbance remains.
+    /// Notes that a leader's work has ended or is cancelled. A disturbance remains.
     func resign() {
         state.withLock { state in
             state.role = .standby
@@ -48,6 +50,7 @@ package final class StatusBoard: Sendable {
     /// Takes the condition of the keys that the service follows.
     package func note(_ condition: RangeFollower.Condition) {
         state.withLock { state in
+            if case .current = condition { state.isConfirmed = true } else { state.isConfirmed = false }
             switch condition {
             case .current: state.enter(state.role)
             case .comparing: state.enter(.comparing)
@@ -56,10 +59,18 @@ package final class StatusBoard: Sendable {
         }
     }
 
+    /// Notes that no watch tells of the service's condition any more.
+    func noteEndOfWatch() { state.withLock { $0.isConfirmed = false } }
+
     /// Notes that a call of the client waits for etcd. A service whose watch is open knows better by itself.
     func noteWait(after failure: EtcdError) {
         state.withLock { state in
-            if state.status.phase == .starting || state.status.phase == .comparing { state.enter(.disturbed, failure) }
+            switch state.status.phase {
+            case .starting, .comparing: state.enter(.disturbed, failure)
+            // An outage can begin between the write of a key and the start of its watch.
+            case .active, .standby: if !state.isConfirmed { state.enter(.disturbed, failure) }
+            default: break
+            }
         }
     }
 

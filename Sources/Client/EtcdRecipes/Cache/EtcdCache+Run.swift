@@ -124,6 +124,8 @@ extension EtcdCache {
         var deleted: [String] = []
         for event in update.events {
             if event.kind == .delete {
+                // Nested transactions can write a key and then delete it, but the state applies the deletions first.
+                written.removeAll { $0.key == event.keyValue.key }
                 deleted.append(CacheKey(event.keyValue, prefixLength: prefix.count).name)
             } else {
                 written.append(event.keyValue)
