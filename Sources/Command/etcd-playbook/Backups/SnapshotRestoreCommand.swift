@@ -136,7 +136,7 @@ struct RestoredMemberOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The cluster token. By default, a new token is generated, so that old members cannot join.",
+            "The cluster token. By default, it differs from that of the old cluster, so that old members cannot join.",
             valueName: "text"))
     var initialClusterToken: String?
 

@@ -15,7 +15,8 @@ struct DoCommand: RunningCommand {
               etcd-playbook do rename prefix=config/old/ to=config/new/ --dry-run
               etcd-playbook do restart -- ssh {host} sudo systemctl restart etcd
 
-            The action has the same plan, guards, lock and journal as in a playbook. To list its arguments, run \
+            The action has the same plan, guards, lock and journal as in a playbook. Unlike there, deleting a user or \
+            a role, or disabling authentication, needs no --confirm. To list the action's arguments, run \
             etcd-playbook explain ACTION. You can also set show-values and timeout. Write several values as a,b or [a, \
             b]. As in a playbook, ${{ begins an expression; write $${{ for these characters. The words after -- are \
             the command of restart, member-add or rebuild.

@@ -67,7 +67,8 @@ struct Restore: Action, ReadsFiles {
         in the snapshot.
         """)
     var initialCluster: String?
-    @Argument("The cluster token. By default, a new token is generated, so that old members cannot join.")
+    @Argument(
+        "The cluster token. By default, it differs from that of the old cluster, so that old members cannot join.")
     var initialClusterToken: String?
     @Argument("The member to restore; not needed if the cluster has only one.") var name: String?
     @Argument(

@@ -19,7 +19,9 @@ extension Command {
         @Test("rehearse takes the name of a built-in playbook")
         func builtIn() async throws {
             let folder = try PlaybookFolder()
-            try await folder.run("snapshot", "save", "a.db", "--endpoints", TestCluster.current.endpoints[0]).expect(0)
+            let flags = ["--endpoints", try TestCluster.current.endpoints[0]]
+            try await folder.run(["put", "a", "1"] + flags).expect(0)
+            try await folder.run(["snapshot", "save", "a.db"] + flags).expect(0)
             try await folder.run("rehearse", "rehearse-backup", "--snapshot", "a.db").expect(0, "Rehearsal: done")
         }
     }
