@@ -12,11 +12,12 @@ private struct Limits: Codable {
 /// Begins an outage at the first read of a client.
 private struct OutageAtFirstRead: EtcdInterceptor {
     let proxy: FaultProxy
+    let isSilent: Bool
     let reads = Log<String>()
 
     func begin(_ attempt: inout EtcdAttempt) -> (any EtcdAttemptObserver)? {
         guard attempt.method == "Range" else { return nil }
-        if reads.all.isEmpty { proxy.refuse() }
+        if reads.all.isEmpty { if isSilent { proxy.faults = .held } else { proxy.refuse() } }
         reads.add(attempt.method)
         return nil
     }
@@ -70,12 +71,14 @@ extension OnClusters {
             try await program.shutDown()
         }
 
-        @Test("An outage between the write of a key and its watch is known", arguments: [true, false])
-        func outageBeforeWatch(isLeader: Bool) async throws {
+        @Test(
+            "An outage between the write of a key and its watch is known, also if the connection is only silent",
+            arguments: [true, false], [true, false])
+        func outageBeforeWatch(isLeader: Bool, isSilent: Bool) async throws {
             let proxy = try FaultProxy(to: TestCluster.current.endpoints[0])
             defer { proxy.stop() }
             var configuration = EtcdConfiguration(url: proxy.url)
-            configuration.interceptors = [OutageAtFirstRead(proxy: proxy)]
+            configuration.interceptors = [OutageAtFirstRead(proxy: proxy, isSilent: isSilent)]
             let client = try EtcdClient(configuration)
             let registration = EtcdRegistration(
                 client, target: name, name: "a", address: "a:1", ttl: .manyHours, report: { _ in })

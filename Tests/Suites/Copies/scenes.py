@@ -144,7 +144,8 @@ def late_deletion_hides_no_accident(world):
     listed = world.run("undelete", "--prefix", "/app/", "--yes", code=3, says=["several incidents", "20 keys"])
     assert not here.keys("/app/")
     commands = re.findall(r"(?m)^ +etcd-playbook (undelete .*--incident \d+)$", listed.stdout + listed.stderr)
-    incidents = json.loads(world.run("undelete", "--prefix", "/app/", "--yes", "--format=json", code=3).stdout)["incidents"]
+    refusal = world.run("undelete", "--prefix", "/app/", "--yes", "--format=json", code=3)
+    incidents = json.loads(refusal.stdout)["incidents"]
     assert {f"etcd-playbook {command}" for command in commands} <= {incident["command"] for incident in incidents}
     world.run(*shlex.split(commands[0]), "--yes")
     assert here.keys("/app/").keys() == {"late"}

@@ -189,7 +189,8 @@ def space_beside_dead_member():
     """A job on keys has the same first step as `health`, although it has not asked each member."""
     with small_cluster() as cluster:
         cluster.raise_alarm("NOSPACE", cluster.statuses()[0]["header"]["member_id"])
-        jobs = ("put", "a", "1"), ("do", "put", "key=a", "value=1"), ("do", "export", "prefix=a", "to=${{ run.id }}.json")
+        export = "do", "export", "prefix=a", "to=${{ run.id }}.json"
+        jobs = ("put", "a", "1"), ("do", "put", "key=a", "value=1"), export
 
         def advice(job):
             ended = cluster.run(TOOL, *job, "--format=json")

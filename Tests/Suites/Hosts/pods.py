@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The trials of `scripts/test/test-hosts.sh pods`: docs/tasks/statefulset.md on a StatefulSet whose image has no shell, and
-docs/tasks/chart.md.
+"""The trials of `scripts/test/test-hosts.sh pods`: docs/tasks/statefulset.md on a StatefulSet whose image has no
+shell, and docs/tasks/chart.md.
 
 Arguments are prefixes of names. The trials share the StatefulSet, so the first failure ends the run.
 """

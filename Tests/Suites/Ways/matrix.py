@@ -1,4 +1,4 @@
-"""Runs the main jobs through each way to a cluster, and compares the results with the table in docs/tasks/connecting.md.
+"""Runs the main jobs through each way to a cluster, and compares them with the table in docs/tasks/connecting.md.
 
 A job is done if etcd itself shows its result. It is refused if it has changed nothing and names the true reason.
 """

@@ -33,8 +33,14 @@ struct MemberPulse: Sendable {
             return EtcdError(.noLeader, memberIsStalled, outcome: .refused, method: "watch", endpoint: endpoint)
         }
         guard let waitsSince, waitsSince + MemberChecks.timeout < now else { return nil }
-        return EtcdError(.deadlineExceeded, memberIsSilent, outcome: .unknown, method: "watch", endpoint: endpoint)
-            .ofRead
+        return .silentMember(at: endpoint)
+    }
+}
+
+extension EtcdError {
+    /// A call has had no response for a while, although it has not failed.
+    static func silentMember(at endpoint: EtcdEndpoint?) -> EtcdError {
+        EtcdError(.deadlineExceeded, memberIsSilent, outcome: .unknown, method: "watch", endpoint: endpoint).ofRead
     }
 }
 

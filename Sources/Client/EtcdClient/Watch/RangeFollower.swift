@@ -61,6 +61,17 @@ package struct RangeFollower: Sendable {
     private func watchAndRead(
         _ read: (RangeScan) async throws -> Int64, _ take: (WatchUpdate) async throws -> Void
     ) async throws {
+        let start = Start()
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { await supervise(start) }
+            defer { group.cancelAll() }
+            try await watchAndRead(read, take, start)
+        }
+    }
+
+    private func watchAndRead(
+        _ read: (RangeScan) async throws -> Int64, _ take: (WatchUpdate) async throws -> Void, _ start: Start
+    ) async throws {
         var position = try await currentRevision()
         var request = WatchRequest(range, startRevision: position + 1, createdNotify: true)
         request.checksContinuity = true
@@ -68,7 +79,9 @@ package struct RangeFollower: Sendable {
         try await client.watch(request, options, isLoop: endsAtShutdown) { watch in
             try await withThrowingTaskGroup(of: Void.self) { group in
                 comparisons.begin(on: watch.contact().connection)
+                start.stage.withLock { $0 = .reading(watch) }
                 position = try await compare(watch, from: position, at: 0, read)
+                start.stage.withLock { $0 = .done }
                 group.addTask { await supervise(watch) }
                 defer { group.cancelAll() }
                 while let update = try await watch.next(isLoop: endsAtShutdown) {
@@ -122,6 +135,21 @@ package struct RangeFollower: Sendable {
         }
     }
 
+    /// Tells of an outage that begins before the first read has ended. On a silent connection, no call fails.
+    private func supervise(_ start: Start) async {
+        try? await Task.sleep(for: MemberChecks.interval + MemberChecks.timeout)
+        while !Task.isCancelled {
+            switch start.stage.withLock({ $0 }) {
+            case .opening:
+                // A call that waits after a failure has a better reason.
+                if client.waits.isEmpty { note(.disturbed(.silentMember(at: nil))) }
+            case .reading(let watch): if let trouble = watch.contact().trouble { note(.disturbed(trouble)) }
+            case .done: return
+            }
+            try? await Task.sleep(for: .seconds(1))
+        }
+    }
+
     /// Tells of the condition, and puts each comparison in line behind the updates of the earlier connections.
     private func supervise(_ watch: WatchStream) async {
         while (try? await Task.sleep(for: .seconds(1))) != nil {
@@ -129,6 +157,17 @@ package struct RangeFollower: Sendable {
             comparisons.tell(note, of: watch)
         }
     }
+}
+
+/// How far a follower has come before its first update.
+private final class Start: Sendable {
+    enum Stage: Sendable {
+        case opening
+        case reading(WatchStream)
+        case done
+    }
+
+    let stage = Mutex(Stage.opening)
 }
 
 /// The schedule that the two tasks of a follower share.
