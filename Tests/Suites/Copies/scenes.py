@@ -153,6 +153,15 @@ def late_deletion_hides_no_accident(world):
     assert len(here.keys("/app/")) == 21
 
 
+def compacted_history_leads_to_a_backup(world):
+    here = world.here
+    here.put("/app/lost", "x")
+    here.delete("/app/lost")
+    here.put("/other", "x")
+    world.run("do", "compact", "keep-revisions=1", "--confirm", "compact")
+    world.run("undelete", "--prefix", "/app/", says=["No such key", "pass a backup with --from"])
+
+
 def own_backups_come_first(world):
     for name, cluster in ("1-production", world.here), ("2-staging", world.there), ("3-staging", world.there):
         cluster.put("/app/database", name)
@@ -221,4 +230,5 @@ ALL = [
     arguments_ask_for_permanent_keys, key_that_is_left_out_stays, named_key_gets_its_command,
     forbidden_lease_costs_no_other_key, late_deletion_hides_no_accident, own_backups_come_first,
     empty_source_prunes_nothing, diff_hides_secrets_in_json, restore_raises_the_revision,
+    compacted_history_leads_to_a_backup,
 ]

@@ -11,6 +11,9 @@ extension Page {
         ].compactMap(\.self).joined(separator: ", or ")
         guard !record.keys.isEmpty else {
             prose("No such key was deleted or overwritten \(start).")
+            if record.backup == nil, record.firstRevision ?? 0 > 2 {
+                prose("To find keys that were lost before the last compaction, pass a backup with --from.")
+            }
             return
         }
         let all = record.incidents ?? []
