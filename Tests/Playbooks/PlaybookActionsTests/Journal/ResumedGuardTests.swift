@@ -47,7 +47,8 @@ extension OnRealClusters {
                 let second = DyingJournal(dying.text)
                 let refused = try await session.run(Self.steps, with: second)
                 #expect(refused.verdict == .refused && refused.exitCode == 3, "\(refused.problems)")
-                #expect(refused.error?.message.contains("does not respond") == true, "\(refused.problems)")
+                let message = try #require(refused.error?.message)
+                #expect(message.contains("\(follower.name) (") && message.contains("cannot connect to"), "\(message)")
                 #expect(refused.steps.first?.status == .succeeded)
                 #expect(try await keys(session.client) == ["guarded/a": 1])
                 // A rejected run leaves nothing in the journal.
