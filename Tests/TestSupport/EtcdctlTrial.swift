@@ -2,7 +2,7 @@ import EtcdSandbox
 import SystemTools
 package import Testing
 
-/// The trials of `Tests/Suites/Etcdctl`, which a client of etcd judges.
+/// The trials of `Tests/Suites/Commands`, which a client of etcd judges.
 package enum EtcdctlTrial {
     package static let seed = ProcessEnvironment.current["ETCD_PLAYBOOK_SOAK_SEED"].flatMap { Int($0) } ?? 0
 
@@ -13,7 +13,7 @@ package enum EtcdctlTrial {
             "ETCD_SANDBOX_ETCD": try EtcdRelease.v35.binary.resolve(),
         ]
         let ended = try await ToolRun.run(
-            "python3", ["-B", "\(suites)/Etcdctl/main.py"] + words.split(separator: " ").map(String.init),
+            "python3", ["-B", "\(suites)/Commands/main.py"] + words.split(separator: " ").map(String.init),
             environment: ProcessEnvironment.current.merging(variables) { $1 }, within: .seconds(1100))
         #expect(
             ended.status == .exited(0) && ended.outputText.contains(": passed"),

@@ -7,7 +7,7 @@
 #   scripts/test/suite.sh applications [--help]      runs lease holders, a writer and a watcher beside the maintenance
 #   scripts/test/suite.sh flows [SEED [COUNT]]       follows values through random playbooks
 #   scripts/test/suite.sh copies [SEED [COUNT]]      copies and restores keys with leases; also: copies scenes [NAME]…
-#   scripts/test/suite.sh ways | diagnosis | etcdctl
+#   scripts/test/suite.sh ways | diagnosis | commands
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 

@@ -8,11 +8,11 @@ import shlex
 import socket
 import time
 
-from attention import codes, fill_most, follower, small_cluster
-from defragmentation import Tuned
+from alerts.attention import codes, fill_most, follower, small_cluster
+from alerts.nights import QUOTA, Receiver, night, put_keys
+from health.lost_writes import KEYS, Relay, keys_in, lose_writes
 from launcher import ETCDCTL, eventually, free_port, kill
-from lost_writes import KEYS, Relay, keys_in, lose_writes
-from nights import QUOTA, Receiver, night, put_keys
+from maintenance.defragmentation import Tuned
 from world import TOOL, Cluster
 
 # The example of age's manual.

@@ -9,8 +9,8 @@ import socketserver
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from defragmentation import REWRITE, Tuned
 from launcher import ETCDCTL, eventually, free_port, launch, member_flags
+from maintenance.defragmentation import REWRITE, Tuned
 from world import TOOL
 
 PLAYBOOK = "rolling-defragmentation", "--set", "min_reclaim=0B"

@@ -7,10 +7,10 @@ import random
 import shutil
 import socket
 
-from lost_writes import Relay
+from backups.retention import RECIPIENT, fill
+from backups.volume import Volume, add_ballast, mounting, space
+from health.lost_writes import Relay
 from Releases.web import Web
-from retention import RECIPIENT, fill
-from volume import Volume, add_ballast, mounting, space
 from world import TOOL, Cluster
 
 
@@ -143,7 +143,7 @@ def room_for_periods(cluster, volume):
         volume.hold(6.5 * space(series.path(day)))
     series.path(6).unlink()
     series.leave(0.5, like=8)
-    assert "Allow room for 6 backups" in series.save(9, code=3)["error"]["help"]
+    assert "Provide space for 6 backups" in series.save(9, code=3)["error"]["help"]
 
 
 def replaced_in_period(cluster, volume):

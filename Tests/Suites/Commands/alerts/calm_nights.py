@@ -7,9 +7,9 @@ import random
 import subprocess
 import threading
 
-from defragmentation import Tuned
+from alerts.nights import Receiver, Secured, night, put_keys
 from launcher import ETCD, ETCDCTL, call_gateway, client_tls, encoded, eventually, free_port, kill, spawn
-from nights import Receiver, Secured, night, put_keys
+from maintenance.defragmentation import Tuned
 
 SHAPES = "three", "tls", "one"
 CIRCUMSTANCES = "heavy writes", "rolling restart", "forwarded port", "narrow user", "short-lived certificate"

@@ -6,11 +6,11 @@ import os
 import pty
 import subprocess
 
+from etcdctl.link import program
+from etcdctl.twins import ROOT
+from etcdctl.wrappers import enable_authentication
 from launcher import eventually
-from link import program
-from twins import ROOT
 from world import ETCDCTL_35, TOOL, Cluster
-from wrappers import enable_authentication
 
 PASSWORD = ROOT.partition(":")[2].encode()
 

@@ -9,10 +9,9 @@ import resource
 import shlex
 import shutil
 
-from certificates import SecuredCluster
-from endings import overwrite_on_disk
-from launcher import encoded, eventually, free_port, kill
-from lost_writes import (
+from health.certificates import SecuredCluster
+from health.endings import overwrite_on_disk
+from health.lost_writes import (
     KEYS,
     LOST,
     call,
@@ -24,7 +23,8 @@ from lost_writes import (
     stop_after_write,
     write_keys,
 )
-from pasting import RIGHT, WRONG, diagnose_host, paste
+from health.pasting import RIGHT, WRONG, diagnose_host, paste
+from launcher import encoded, eventually, free_port, kill
 from world import TOOL, Cluster
 
 

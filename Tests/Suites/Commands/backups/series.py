@@ -9,13 +9,13 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from backups.retention import RECIPIENT, fill
+from backups.volume import Volume, add_ballast, mounting, space
 from launcher import call_gateway, connect, encoded, kill
 from Releases.web import Web
-from retention import RECIPIENT, fill
-from volume import Volume, add_ballast, mounting, space
 from world import TOOL, Cluster
 
-PLAYBOOKS = Path(__file__).parents[3] / "playbooks"
+PLAYBOOKS = Path(__file__).parents[4] / "playbooks"
 ENCRYPTED = "--set", f"encrypt_for={RECIPIENT}"
 
 

@@ -1,12 +1,15 @@
-"""Trials on real servers that etcdctl judges: of the commands that take its arguments, and of verdicts.
+"""Trials on real servers that etcdctl judges: of the commands, and of their verdicts.
 
-scripts/test/suite.sh etcdctl [TRIAL]
-scripts/test/suite.sh etcdctl twins|scripts|wrappers|access|certificates|careless|pasting|transfers FIRST-SEED SEEDS
-scripts/test/suite.sh etcdctl situations|matrix|calm_nights FIRST-SEED SEEDS
-scripts/test/suite.sh etcdctl revisions FIRST-SEED SEEDS RUNS
-scripts/test/suite.sh etcdctl dangers [SCENE]…
-scripts/test/suite.sh etcdctl positions SEED [LINES]
-scripts/test/suite.sh etcdctl year|side_faults FIRST-SEED SEEDS [NIGHTS]
+The folders are the subjects: `alerts` (who hears of a problem), `backups`, `etcdctl` (the same arguments, and the
+link), `health`, `maintenance`, and `usage` (the command line, RBAC, and the refusals of every way of calling).
+
+scripts/test/suite.sh commands [TRIAL]
+scripts/test/suite.sh commands twins|scripts|wrappers|access|certificates|careless|pasting|transfers FIRST-SEED SEEDS
+scripts/test/suite.sh commands situations|matrix|calm_nights FIRST-SEED SEEDS
+scripts/test/suite.sh commands revisions FIRST-SEED SEEDS RUNS
+scripts/test/suite.sh commands dangers [SCENE]…
+scripts/test/suite.sh commands positions SEED [LINES]
+scripts/test/suite.sh commands year|side_faults FIRST-SEED SEEDS [NIGHTS]
 """
 
 import contextlib
@@ -19,16 +22,7 @@ import signal
 import subprocess
 import sys
 
-from access import access
-from assessment import (
-    brief_absence,
-    lost_responses,
-    majority_writes,
-    missing_quota,
-    pasted_contexts,
-    space_beside_dead_member,
-)
-from attention import (
+from alerts.attention import (
     advice_under_corruption,
     alerts_without_a_look,
     closing_look,
@@ -38,8 +32,44 @@ from attention import (
     matrix,
     silent_learner,
 )
-from calm_nights import calm_nights
-from certificates import (
+from alerts.calm_nights import calm_nights
+from alerts.waiting import dead_cluster, late_cluster, writing_webhook
+from backups.leading_snapshots import (
+    after_a_failed_context,
+    after_a_failed_snapshot,
+    shared_full_disk,
+    unasked_snapshots,
+    unit_attempts,
+    untold_news,
+    urls_and_variables,
+)
+from backups.retention import overlaps, retention
+from backups.room import room
+from backups.series import (
+    built_in_backup,
+    encryption,
+    late_losses,
+    leases_hide_nothing,
+    new_identity,
+    newest_age,
+    reading,
+)
+from backups.side_faults import side_faults
+from backups.year import year
+from etcdctl.link import careless, handover, risks
+from etcdctl.link_waits import lock_waits, passwords
+from etcdctl.script_form import lease_errors, scripts, single, unlocked
+from etcdctl.twins import twins
+from etcdctl.wrappers import any_format, failed_read, shims, wrapper_connections, wrappers
+from health.assessment import (
+    brief_absence,
+    lost_responses,
+    majority_writes,
+    missing_quota,
+    pasted_contexts,
+    space_beside_dead_member,
+)
+from health.certificates import (
     certificates,
     culprits,
     forgotten_peers,
@@ -49,42 +79,10 @@ from certificates import (
     other_causes,
     short_lived_peers,
 )
-from command_line import contexts, inputs, one_cluster, positions, silence
-from dangers import damaged_snapshot, dangers
-from defragmentation import (
-    endless_snapshot,
-    one_pass,
-    open_snapshot,
-    running_compaction,
-    short_lease,
-    small_gain,
-    transfers,
-    unread_leases,
-    unread_metrics,
-    urgent_snapshot,
-)
-from endings import living_leases, outlived_corruption, remaining_alarm
-from launcher import ETCDCTL, eventually, free_port, kill
-from leader_leases import application_leases, hidden_leases, only_leader, raft_snapshot
-from leading_snapshots import (
-    after_a_failed_context,
-    after_a_failed_snapshot,
-    shared_full_disk,
-    unasked_snapshots,
-    unit_attempts,
-    untold_news,
-    urls_and_variables,
-)
-from link import careless, handover, risks
-from link_waits import lock_waits, passwords
-from lost_writes import lost_writes, minority_ahead, revisions
-from pasting import damaged_founder, pasting, situations
-from retention import overlaps, retention
-from room import room
-from script_form import lease_errors, scripts, single, unlocked
-from series import built_in_backup, encryption, late_losses, leases_hide_nothing, new_identity, newest_age, reading
-from side_faults import side_faults
-from sides import (
+from health.endings import living_leases, outlived_corruption, remaining_alarm
+from health.lost_writes import lost_writes, minority_ahead, revisions
+from health.pasting import damaged_founder, pasting, situations
+from health.sides import (
     chosen_minority,
     jobs_on_sides,
     long_history,
@@ -96,12 +94,25 @@ from sides import (
     sides,
     silent_authority,
 )
-from twins import twins
-from verdicts import advice, backups, pods, runs
-from waiting import dead_cluster, late_cluster, writing_webhook
+from health.verdicts import advice, backups, pods, runs
+from launcher import ETCDCTL, eventually, free_port, kill
+from maintenance.defragmentation import (
+    endless_snapshot,
+    one_pass,
+    open_snapshot,
+    running_compaction,
+    short_lease,
+    small_gain,
+    transfers,
+    unread_leases,
+    unread_metrics,
+    urgent_snapshot,
+)
+from maintenance.leader_leases import application_leases, hidden_leases, only_leader, raft_snapshot
+from usage.access import access
+from usage.command_line import contexts, inputs, one_cluster, positions, silence
+from usage.dangers import damaged_snapshot, dangers
 from world import TOOL, Cluster
-from wrappers import any_format, failed_read, shims, wrapper_connections, wrappers
-from year import year
 
 
 def in_terminal(cluster, *words, replies=()):

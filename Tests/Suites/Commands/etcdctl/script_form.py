@@ -4,8 +4,8 @@ import random
 import re
 import subprocess
 
+from etcdctl.twins import ROLES, ROOT, TENANT, USERS, Twins
 from launcher import ETCDCTL, eventually, free_port, kill
-from twins import ROLES, ROOT, TENANT, USERS, Twins
 from world import ETCDCTL_35, TOOL, Cluster
 
 # What differs between two clusters, or between two moments.

@@ -8,10 +8,10 @@ import shlex
 import shutil
 import socket
 
-from certificates import SecuredCluster
-from endings import overwrite_on_disk
+from health.certificates import SecuredCluster
+from health.endings import overwrite_on_disk
+from health.lost_writes import KEYS, count_keys, keys_in, lose_writes, write_keys
 from launcher import ETCDCTL, eventually, free_port, kill
-from lost_writes import KEYS, count_keys, keys_in, lose_writes, write_keys
 from world import TOOL, Cluster
 
 # Each seed has one of these. From the second round on, it also has one of the others, in turn.

@@ -9,10 +9,10 @@ import random
 import shutil
 from dataclasses import dataclass, field
 
+from alerts.nights import Receiver, night
+from backups.retention import RECIPIENT
+from backups.volume import PAGE, Volume, mounting
 from launcher import free_port
-from nights import Receiver, night
-from retention import RECIPIENT
-from volume import PAGE, Volume, mounting
 from world import Cluster
 
 TOKEN = "Zq81mVt4Kd93hTw5"

@@ -17,11 +17,11 @@ import subprocess
 import time
 from pathlib import Path
 
+from alerts.nights import Receiver
+from backups.retention import RECIPIENT, fill
+from backups.series import Unsynced, grant_leases, restore_with_new_id, start_empty
+from backups.volume import Volume, add_ballast, mounting, space
 from launcher import kill
-from nights import Receiver
-from retention import RECIPIENT, fill
-from series import Unsynced, grant_leases, restore_with_new_id, start_empty
-from volume import Volume, add_ballast, mounting, space
 from world import TOOL
 
 DAY = 86_400

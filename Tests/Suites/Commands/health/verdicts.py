@@ -8,7 +8,7 @@ import socket
 import time
 from pathlib import Path
 
-from certificates import SecuredCluster
+from health.certificates import SecuredCluster
 from launcher import ETCDCTL, eventually, free_port, kill, member_flags
 from world import TOOL, Cluster
 
@@ -203,7 +203,7 @@ def pods():
         (cluster.folder / "kubectl").write_text(KUBECTL)
         (cluster.folder / "kubectl").chmod(0o755)
         cluster.env["PATH"] = f"{cluster.folder}:{cluster.env['PATH']}"
-        cluster.env["FORWARDING_KUBECTL"] = str(Path(__file__).resolve().parents[1] / "Releases/host/kubectl")
+        cluster.env["FORWARDING_KUBECTL"] = str(Path(__file__).resolve().parents[2] / "Releases/host/kubectl")
         health, diagnose = ([*words, "--statefulset", "shop/etcd"] for words in (["health"], ["diagnose", "--for=1s"]))
         describe("ready", "waiting", "ready")
         cluster.tool(*health, says="3 replicas for 3 members; 2 ready; not ready: etcd-1")

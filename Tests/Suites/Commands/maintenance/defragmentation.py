@@ -10,7 +10,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from launcher import ETCD, ETCDCTL, eventually, free_port
-from metrics_gate import MetricsGate
+from maintenance.metrics_gate import MetricsGate
 from world import TOOL, Cluster
 
 REWRITE = "do", "defragment", "min-reclaim=0B"

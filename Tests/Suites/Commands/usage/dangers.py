@@ -17,7 +17,7 @@ from pathlib import Path
 from launcher import ETCDCTL, call_gateway, encoded, eventually, free_port, lead_first
 from world import TOOL, Cluster
 
-AGE_KEY = (Path(__file__).parents[2] / "StoredFiles/age.key").read_text().split()[-1]
+AGE_KEY = (Path(__file__).parents[3] / "StoredFiles/age.key").read_text().split()[-1]
 PLAYBOOKS = ("version 1", "version 2", "a call", "a saved plan")
 
 

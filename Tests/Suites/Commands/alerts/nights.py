@@ -7,7 +7,7 @@ import threading
 import time
 from dataclasses import dataclass
 
-from certificates import SecuredCluster
+from health.certificates import SecuredCluster
 from world import TOOL
 
 QUOTA = 16 << 20

@@ -12,14 +12,14 @@ import time
 from pathlib import Path
 from xml.etree import ElementTree
 
-from calm_nights import add_narrow_user
-from defragmentation import Tuned
+from alerts.calm_nights import add_narrow_user
+from alerts.nights import QUOTA, Receiver, Secured, night, put_keys
+from health.lost_writes import lose_writes
 from launcher import ETCDCTL, encoded, eventually, free_port, kill
-from lost_writes import lose_writes
-from nights import QUOTA, Receiver, Secured, night, put_keys
+from maintenance.defragmentation import Tuned
 from world import TOOL, Cluster
 
-MANUAL = Path(__file__).parents[3] / "docs/reference/reports.md"
+MANUAL = Path(__file__).parents[4] / "docs/reference/reports.md"
 SERIES = "quiet", "text", "contexts/a"
 
 

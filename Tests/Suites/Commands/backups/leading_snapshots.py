@@ -8,13 +8,13 @@ import shlex
 import subprocess
 from pathlib import Path
 
+from alerts.nights import put_keys
+from backups.side_faults import TOKEN, opened_site
+from backups.volume import add_ballast, mounting
 from launcher import eventually
-from nights import put_keys
-from side_faults import TOKEN, opened_site
-from volume import add_ballast, mounting
 from world import TOOL
 
-REPOSITORY = Path(__file__).parents[3]
+REPOSITORY = Path(__file__).parents[4]
 PUT = {"action": "put", "with": {"key": "changed", "value": "yes"}}
 GO_ON = {"then": "continue", "steps": [{"action": "status"}]}
 FALSE = {"action": "assert", "with": {"that": ["cluster.version == 'none'"]}}

@@ -6,11 +6,11 @@ import random
 import subprocess
 import urllib.request
 
+from etcdctl.link import program
+from etcdctl.script_form import steady
+from etcdctl.twins import ROOT, Twins
+from health.lost_writes import Relay
 from launcher import ETCD, ETCDCTL, eventually, free_port, kill
-from link import program
-from lost_writes import Relay
-from script_form import steady
-from twins import ROOT, Twins
 from world import ETCDCTL_35, Cluster
 
 FORMATS = ["simple", "json", "table", "fields", "protobuf"]
