@@ -57,7 +57,7 @@ inputs:
     type: list
     of: string
     default: []
-    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
+    description: The codes of expected problems; etcd-playbook explain attention lists them.
 
 notify:
   url: ${{ inputs.notify }}

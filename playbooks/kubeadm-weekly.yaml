@@ -80,7 +80,7 @@ inputs:
     type: list
     of: string
     default: []
-    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
+    description: The codes of expected problems; etcd-playbook explain attention lists them.
   max_quota_usage:
     type: percent
     required: false

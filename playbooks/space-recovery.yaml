@@ -69,7 +69,7 @@ steps:
 
   # Without an alarm, the step before has nothing to check.
   - id: room
-    name: Every database has room again
+    name: Each database has free space
     for-each: {members: all, where: exists(member.db_quota_usage)}
     action: assert
     with:

@@ -19,7 +19,7 @@ package final class TemporaryFolder: Sendable {
         let template = strdup("\(parent)/\(prefix)-XXXXXX")
         defer { free(template) }
         guard let template, let made = mkdtemp(template) else {
-            throw .system("no folder can be made in \(parent), where TMPDIR can name another", errno)
+            throw .system("cannot create a directory in \(parent) (set TMPDIR to use another)", errno)
         }
         path = absolutePath(String(cString: made))
     }

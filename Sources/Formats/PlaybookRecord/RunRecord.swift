@@ -27,7 +27,7 @@ package struct RunRecord: Sendable, Codable {
     package var against: Source?
     /// Warnings about the whole run: insecure settings, releases with known bugs, overrides.
     package var warnings: [RunWarning]
-    /// The trouble that a run has found, whatever its verdict. Nil for a plan, and for runs of releases up to 0.8.0.
+    /// The problems that a run has found, whatever its verdict. Nil for a plan, and for runs of releases up to 0.8.0.
     package var attention: [Attention]?
     /// The context that the operator chose, also if its cluster was not reached. Only messages and metrics need this,
     /// so no file has it.

@@ -268,7 +268,7 @@ extension Starter {
                     type: list
                     of: string
                     default: []
-                    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
+                    description: The codes of expected problems; etcd-playbook explain attention lists them.
 
                 notify:
                   url: ${{ inputs.notify }}
@@ -512,7 +512,7 @@ extension Starter {
                     type: list
                     of: string
                     default: []
-                    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
+                    description: The codes of expected problems; etcd-playbook explain attention lists them.
 
                 notify:
                   url: ${{ inputs.notify }}
@@ -631,7 +631,7 @@ extension Starter {
                     type: list
                     of: string
                     default: []
-                    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
+                    description: The codes of expected problems; etcd-playbook explain attention lists them.
                   max_quota_usage:
                     type: percent
                     required: false
@@ -956,7 +956,7 @@ extension Starter {
                     type: list
                     of: string
                     default: []
-                    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
+                    description: The codes of expected problems; etcd-playbook explain attention lists them.
 
                 notify:
                   url: ${{ inputs.notify }}
@@ -1319,7 +1319,7 @@ extension Starter {
                     type: list
                     of: string
                     default: []
-                    description: The codes of trouble that is deliberate; etcd-playbook explain attention lists them.
+                    description: The codes of expected problems; etcd-playbook explain attention lists them.
 
                 notify:
                   url: ${{ inputs.notify }}
@@ -1426,7 +1426,7 @@ extension Starter {
 
                   # Without an alarm, the step before has nothing to check.
                   - id: room
-                    name: Every database has room again
+                    name: Each database has free space
                     for-each: {members: all, where: exists(member.db_quota_usage)}
                     action: assert
                     with:

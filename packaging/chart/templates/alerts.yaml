@@ -45,7 +45,7 @@ spec:
             description: >-
               The cause and the next step are in the log of its last failed run. Find that run with
               "kubectl -n {{ $namespace }} get jobs", and read "kubectl -n {{ $namespace }} logs job/NAME". If there is
-              no log, describe the job. A run with exit code 6 has done its work, but has found trouble such as a dead
+              no log, describe the job. A run with exit code 6 has done its work, but has found a problem such as a dead
               member or a mass deletion. This alert ends after a calm run, so read the log even if it has ended.
         - alert: EtcdPlaybookJobOverdue
           expr: {{ printf "time() - (%s) > %s" $since (include "etcd-playbook.overdueSeconds" $job) | quote }}

@@ -25,12 +25,12 @@ extension RetentionPolicy {
         if !early.isEmpty {
             let names = Self.names(early.map(\.address))
             let warns = verdicts.contains { goes($0) && isPrecious($0) }
-            notes.append(StepNote("room is short, so \(names) must go first", kind: warns ? .warning : .plain))
+            notes.append(StepNote("there is not enough space, so \(names) must be deleted first", kind: warns ? .warning : .plain))
         }
         let next = candidates(withNewest: false).filter { !goes($0) }
         if !isCertain, next.contains(where: \.stays) {
             let names = next.map { "\($0.backup.address)" }.joined(separator: ", ")
-            notes.append("if the snapshot does not fit, these files give way, in this order: \(names)")
+            notes.append("if the snapshot does not fit, these files are deleted, in this order: \(names)")
         }
         return notes
     }
@@ -40,11 +40,11 @@ extension RetentionPolicy {
         let others = gone.filter { !isPrecious($0) }.map(\.backup.address)
         let entries = gone.filter(isPrecious).map { verdict in
             let what = verdict.isHeld ? Self.described(verdict) : "the newest backup, \(verdict.backup.address)"
-            let cause = "room is short, so retention has deleted \(what), before the new snapshot was saved"
-            let help = "make room for more backups, or delete or move the held backups that you do not need there"
+            let cause = "there was not enough space, so retention has deleted \(what), before the new snapshot was saved"
+            let help = "add space for more backups, or delete or move the held backups that you do not need there"
             return StepNote(Attention(.deletedForRoom, cause, help: help))
         }
-        return entries + (others.isEmpty ? [] : ["deleted \(Self.names(others)) early, to make room"])
+        return entries + (others.isEmpty ? [] : ["deleted \(Self.names(others)) early, to free space"])
     }
 
     var notesOnMissingMarkers: [StepNote] {
@@ -61,7 +61,7 @@ extension RetentionPolicy {
     package var lackOfRoom: (cause: String, advice: String) {
         let held = verdicts.filter(\.isHeld)
         var cause = held.isEmpty ? "" : "; retention holds " + held.map(Self.described).joined(separator: ", and ")
-        var advice = retention.newest == .max ? "" : ". Allow room for \(retention.neededRoom) backups"
+        var advice = retention.newest == .max ? "" : ". Provide space for \(retention.neededRoom) backups"
         if let newest = inventory.foreign.last {
             let size = HumanValue.size(inventory.foreign.reduce(0) { $0 + $1.bytes })
             let older = inventory.foreign.dropLast()

@@ -49,7 +49,7 @@ extension ClusterAssessment {
         case .noSpaceAlarm where hasRoom:
             Remedy(
                 meaning: "The cluster rejects writes until the alarm is cleared.",
-                help: "every database has room again, so clear the alarm",
+                help: "every database is below its quota again, so clear the alarm",
                 command: ["do", "alarm-disarm", "alarm=NOSPACE"])
         case .noSpaceAlarm: .noSpace
         case .otherAlarm: Remedy(help: "read in the leader's log why etcd has raised the alarm")

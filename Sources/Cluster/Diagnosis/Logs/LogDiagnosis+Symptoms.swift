@@ -102,7 +102,7 @@ extension LogDiagnosis {
             }
         }.map(\.name)
         add(
-            .notFound, names, unexplained, "the cluster was in trouble, and the logs do not say why",
+            .notFound, names, unexplained, "the cluster had problems, and the logs do not say why",
             figures: "An fsync latency under 1s, a CPU limit and packet loss do not appear in the log.",
             now: Advice.measureAgain, later: Advice.compareWithMetrics)
         for index in troubles.indices {

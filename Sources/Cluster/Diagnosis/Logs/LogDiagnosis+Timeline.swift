@@ -81,8 +81,8 @@ extension LogDiagnosis {
             let time = isOpen ? max(end, incident.last) : incident.last
             let text =
                 isOpen
-                ? "the logs end; they do not show that the trouble is over"
-                : "the trouble ended, after \(HumanValue.duration(incident.seconds))"
+                ? "the logs end; they do not show that the incident is over"
+                : "the incident ended, after \(HumanValue.duration(incident.seconds))"
             return Self.event(.end, Episode(first: time, last: time), [], text)
         }
     }

@@ -11,7 +11,7 @@ package enum AttentionManual {
             page.line()
         }
         let example = codes.count == 1 ? codes[0] : .retentionFailed
-        page.prose("If the trouble is deliberate, write its code in the playbook: accept: [\(example.rawValue)]")
+        page.prose("If the problem is expected, write its code in the playbook: accept: [\(example.rawValue)]")
         return page.text
     }
 }
@@ -20,7 +20,7 @@ extension AttentionCode {
     fileprivate var rule: String {
         switch self {
         case .memberDown:
-            "A member has failed two looks that are three seconds apart, has a rejected certificate, has never started, or has lost its vote. A member that only this host cannot reach does not count."
+            "A member has failed two checks that are three seconds apart, has a rejected certificate, has never started, or has lost its vote. A member that only this host cannot reach does not count."
         case .noQuorum: "No majority of the voters works together, so the cluster rejects writes."
         case .noSpaceAlarm: "The NOSPACE alarm is active, so the cluster rejects writes."
         case .corruptAlarm: "The CORRUPT alarm is active, so the cluster rejects writes."
@@ -38,8 +38,8 @@ extension AttentionCode {
             "The directory holds backups of another cluster, or of this cluster before a restore, which `keep` never deletes. The first backup of a cluster there says so, and so does a step that restores from the directory."
         case .backupNotCompared:
             "The cluster has a quorum, but its keys could not be compared with those of its last backup, so a mass deletion may be missed."
-        case .deletedForRoom: "A held backup, or the newest one, was deleted to make room for a new backup."
-        case .retentionFailed: "Old backups could not be listed, marked or deleted, so their place may fill up."
+        case .deletedForRoom: "A held backup, or the newest one, was deleted to free space for a new backup."
+        case .retentionFailed: "Old backups could not be listed, marked or deleted, so their disk or bucket may fill up."
         case .backupFromFuture: "A backup is dated in the future, so a clock is wrong, or was wrong."
         case .backupOutdated: "A rehearsal found that the newest backup is older than it should be."
         case .peerCertificateExpiring:

@@ -57,7 +57,7 @@ struct ExplainCommand: Subcommand {
         "functions": "Expressions and their functions.",
         "guards": "The safety rules, and their overrides.",
         "causes": "What diagnose can find.",
-        "attention": "The trouble that a run reports although it has succeeded.",
+        "attention": "The problems that a run reports although it has succeeded.",
         "codes": "Errors in playbooks. For one of them: explain EP0306",
         "schema": "The JSON Schema, for editors.",
     ]

@@ -14,7 +14,7 @@ struct PlaybookFields: ArgumentSet {
     @Argument("The run lock, which prevents two runs from changing the cluster at the same time.") var lock:
         LockSettings?
     @Argument("The webhook that is notified when a run ends, and the heartbeat.") var notify: AnyNode?
-    @Argument("The codes of deliberate trouble, which then alerts nobody.") var accept: AnyNode?
+    @Argument("The codes of expected problems, which then alert nobody.") var accept: AnyNode?
     @Argument("Defaults for all steps.") var defaults: AnyNode?
     @Argument("The steps, in order.") var steps: AnyNode
 

@@ -11,7 +11,7 @@ struct Diagnose: Action {
     static let name = "diagnose"
     static let presentation = ActionPresentation(verboseOutputs: ["excluded"])
     static let summary =
-        "Observe the members, and fail with the cause if the cluster is slow or a member is in trouble."
+        "Observe the members, and fail with the cause if the cluster is slow or a member is unhealthy."
     static let discussion = """
         The step changes no data, and makes the same checks as the diagnose command on a running cluster. Each finding \
         becomes a note of the step. A plan skips the observation.

@@ -46,7 +46,7 @@ struct Snapshot: Action {
 
         A mass deletion removes more than half of the keys without a lease: at least ten, or three if none is left.
 
-        For room, a run deletes at most about the new snapshot's size beyond the files that would go anyway, and \
+        To free space, a run deletes at most about the new snapshot's size beyond the files that would go anyway, and \
         nothing if a disk's free space shows that this is not enough. It expects a compressed snapshot to be as large \
         as the newest one, so a database that has grown much can cost a backup and still not fit. After \
         each deletion, it waits up to three minutes for a store to count the freed space.
@@ -54,15 +54,15 @@ struct Snapshot: Action {
         A backup whose name contains a timestamp from run.stamp records, unencrypted, the time of its snapshot and \
         the number of keys just before it. The time shows that overlapping runs lost no data. A plain file has both in \
         an extended attribute, which most copies and some file systems lack: its keys are then counted by reading the \
-        file, and an overlap counts as a fallen revision.
+        file, and an overlap counts as a drop in the revision.
 
         To count the keys, the step subtracts those of each lease from the total. With many leases or many writes, it \
         reads all keys instead, and on etcd 3.7 their values too. The count gets a tenth of the step's timeout, but at \
         most a minute. It needs a quorum, and no CORRUPT alarm. If an encrypted or remote backup has no count, the \
         cluster is compared with the backup before it.
 
-        The buffer in TMPDIR uses at most half of the free disk space, and always leaves 256 MiB free. If there is no \
-        room, or if TMPDIR is a tmpfs, the step streams the snapshot at the speed of the upload and monitors the \
+        The buffer in TMPDIR uses at most half of the free disk space, and always leaves 256 MiB free. If that \
+        leaves no space, or TMPDIR is a tmpfs, the step streams the snapshot at the speed of the upload and monitors the \
         member. When the member stops responding for three seconds, the step aborts the snapshot with a warning, \
         waits for the member to recover, and starts again. After three aborted attempts, it lets the snapshot finish \
         regardless.

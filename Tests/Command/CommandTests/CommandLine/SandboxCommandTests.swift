@@ -78,7 +78,7 @@ struct SandboxCommandTests {
     func missingFolder() async throws {
         let run = try await BuiltCommand.run(["sandbox"], environment: ["TMPDIR": "/nowhere"])
         #expect(run.status != .exited(0))
-        #expect(run.errorText.contains("no folder can be made in /nowhere"), "\(run.errorText)")
+        #expect(run.errorText.contains("cannot create a directory in /nowhere"), "\(run.errorText)")
     }
 
     @Test("An etcd program that is not there is named")

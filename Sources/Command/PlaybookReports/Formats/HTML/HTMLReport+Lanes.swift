@@ -15,7 +15,7 @@ extension HTMLReport {
         let rows = picture.lanes.map { lane -> Markup in
             let bars =
                 lane.leading.map { bar($0, "leads", "leader") }
-                + lane.away.map { bar($0.span, $0.isOver ? "away" : "lost", "away") }
+                + lane.away.map { bar($0.span, $0.isOver ? "away" : "lost", "unavailable") }
             let away = lane.away.reduce(0) { $0 + $1.span.end - $1.span.start }
             let isKnown = lane.away.allSatisfy { $0.isOver && $0.span.end > $0.span.start }
             let time = lane.away.isEmpty ? "" : isKnown ? HumanValue.duration(away) : "unknown"
@@ -30,7 +30,7 @@ extension HTMLReport {
         return section(
             "Member downtime", "lanes",
             """
-            <p class="legend"><span class="away"></span> away <span class="leads"></span> leader\(open)</p>
+            <p class="legend"><span class="away"></span> unavailable <span class="leads"></span> leader\(open)</p>
             <ol class="timeline lanes">
             \(Markup.joined(rows))\
             </ol>
