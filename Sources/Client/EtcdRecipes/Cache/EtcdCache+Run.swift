@@ -3,7 +3,8 @@ import EtcdConcurrency
 import Synchronization
 
 extension EtcdCache {
-    private static var keysPerTask: Int { 2000 }
+    /// Small tasks keep all processors busy until the end of a read.
+    private static var bytesPerTask: Int { 64 << 10 }
 
     /// A part of a read.
     private struct Page {
@@ -77,7 +78,7 @@ extension EtcdCache {
     }
 
     /// Decoding takes most of the time, so it happens in several tasks while the next page is read.
-    /// That is read only when fewer than eight tasks are left, which limits the bytes in memory.
+    /// That is read only when fewer than 32 tasks are left, which limits the bytes in memory.
     ///
     /// - Parameter take: gets each part, and the number of keys in all parts.
     /// - Returns: the revision of the pages.
@@ -88,12 +89,14 @@ extension EtcdCache {
             var scan = scan
             var count = 0
             while let pairs = try await scan.next() {
-                for start in stride(from: 0, to: pairs.count, by: Self.keysPerTask) {
-                    let part = Array(pairs[start...].prefix(Self.keysPerTask))
+                let bytes = pairs.reduce(1) { $0 + $1.key.count + $1.value.count }
+                let keysPerTask = max(1, pairs.count * Self.bytesPerTask / bytes)
+                for start in stride(from: 0, to: pairs.count, by: keysPerTask) {
+                    let part = Array(pairs[start...].prefix(keysPerTask))
                     group.addTask { self.decodePage(part, after: known) }
                     count += 1
                 }
-                while count >= 8, let decoded = try await group.next() {
+                while count >= 32, let decoded = try await group.next() {
                     take(decoded, scan.count)
                     count -= 1
                 }
