@@ -57,7 +57,7 @@ extension Command {
         @Test("Each step of the workflow for GitHub Actions")
         func gitHub() async throws {
             let machine = try await machine()
-            let workflow = try DocumentedPage("ci.md").yaml(with: "jobs")
+            let workflow = try DocumentedPage.pipeline("github-actions.yaml")
             // The first job needs no cluster: RecordedStateTests runs it without one.
             let jobs = DocumentedJob.gitHub(workflow).dropFirst()
             #expect(jobs.count == 3)
@@ -77,7 +77,7 @@ extension Command {
         @Test("Each script of the pipeline for GitLab")
         func gitLab() async throws {
             let machine = try await machine()
-            let jobs = DocumentedJob.gitLab(try DocumentedPage("ci.md").yaml(with: "stages"))
+            let jobs = DocumentedJob.gitLab(try DocumentedPage.pipeline("gitlab-ci.yaml"))
             #expect(jobs.count == 3)
             #expect(jobs.map { $0.environment["ETCDCTL_USER"] } == [nil, "reader", "root"])
             for job in jobs { (try await machine.run(job)).expect(0) }

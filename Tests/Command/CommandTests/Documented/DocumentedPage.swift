@@ -28,11 +28,11 @@ struct DocumentedPage {
         text.matches(of: /(?s)```([a-z]+)\n(.*?)```/).filter { $0.output.1 == language }.map { String($0.output.2) }
     }
 
-    /// The one block of YAML that has this key at its top.
-    func yaml(with key: String) throws -> Node {
-        let found = blocks("yaml").compactMap { YAMLDocument.parse($0, name: name).root }.filter { $0[key] != nil }
-        #expect(found.count == 1, "\(key) in \(name)")
-        return try #require(found.first)
+    /// A file of `examples/ci`, which the page on CI tells its reader to copy.
+    static func pipeline(_ name: String) throws -> Node {
+        let text = try String(contentsOfFile: "\(root)/examples/ci/\(name)", encoding: .utf8)
+        let parsed = YAMLDocument.parse(text, name: name).root
+        return try #require(parsed)
     }
 }
 

@@ -39,7 +39,7 @@ struct WithoutClusterTests {
     @Test("The documented job of a pull request runs")
     func documented() async throws {
         let page = try DocumentedPage("ci.md")
-        let job = try #require(DocumentedJob.gitHub(try page.yaml(with: "jobs")).first)
+        let job = try #require(DocumentedJob.gitHub(try DocumentedPage.pipeline("github-actions.yaml")).first)
         #expect(job.environment.isEmpty)
         func run(_ line: some StringProtocol) async throws -> Ended {
             try await folder.shell("export PATH=\"${ETCD_PLAYBOOK%/*}:$PATH\"; \(line)")
