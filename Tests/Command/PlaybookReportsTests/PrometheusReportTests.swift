@@ -21,6 +21,19 @@ import Testing
         return step
     }
 
+    @Test("A context's cluster with a new ID replaces its old series, and leaves those of other contexts")
+    func restoredCluster() {
+        var text: String?
+        for (context, id) in [("production", "aaaa"), ("staging", "bbbb"), ("production", "cccc")] {
+            var record = run(id == "cccc" ? .failed : .done, at: 100)
+            record.context = context
+            record.cluster?.id = id
+            text = PrometheusReport.render(record, previous: text)
+        }
+        let successes = ["aaaa", "bbbb", "cccc"].map { value("last_success_timestamp_seconds", text ?? "", $0) }
+        #expect(successes == [nil, "100.000", "100.000"], "\(text ?? "")")
+    }
+
     @Test("An alert stays until a run resolves or accepts its condition, also if the record has a secret")
     func conditions() throws {
         var troubled = run(.done, at: 100)

@@ -21,6 +21,8 @@ package struct PrometheusReport {
     private var resolvesConditions = false
     private let playbook: String
     private let cluster: String
+    /// The labels `cluster` of the series that this run replaces. A restore gives the cluster of a context a new ID.
+    private let ownClusters: Set<String>
     /// Nil if the run has none.
     private let context: String?
     /// The label `file`; nil if the series are unique without it.
@@ -57,6 +59,9 @@ package struct PrometheusReport {
         let isRehearsal = record.rehearsal != nil
         context = record.context ?? record.cluster?.context
         cluster = isRehearsal ? Self.copy : record.cluster?.id ?? Self.earlierCluster(of: context, own) ?? ""
+        let ofContext = own.filter { [context] in context != nil && $0["context"] == context }
+        let earlier = isRehearsal ? [] : ofContext.compactMap { $0["cluster"] }.filter { $0 != Self.copy }
+        ownClusters = Set(earlier + [cluster, ""])
         file = folder.flatMap { [playbook, cluster] in $0.hasSeries(of: playbook, cluster) ? $0.file : nil }
     }
 
@@ -79,7 +84,7 @@ package struct PrometheusReport {
     // a run succeeds.
     private func isOwn(_ sample: PrometheusSample) -> Bool {
         if sample["playbook"] == "", record.verdict == .done { return true }
-        return sample["playbook"] == playbook && (sample["cluster"] == cluster || sample["cluster"] == "")
+        return sample["playbook"] == playbook && sample["cluster"].map(ownClusters.contains) == true
     }
 
     private var labels: [(String, String)] {
