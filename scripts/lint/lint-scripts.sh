@@ -30,7 +30,7 @@ if [ "${#shell[@]}" -gt 0 ]; then shellcheck "${shell[@]}"; fi
 echo "lint: ${#python[@]} new Python files and ${#shell[@]} new shell files are clean"
 
 if command -v actionlint >/dev/null; then
-    actionlint .github/workflows/*.yaml
+    actionlint .github/workflows/*.yaml examples/ci/github-actions.yaml
     echo "lint: the workflows are clean"
 else
     echo "lint: the workflows were not checked, because actionlint is not installed"

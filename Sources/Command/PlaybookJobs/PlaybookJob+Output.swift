@@ -305,11 +305,11 @@ extension PlaybookJob {
         }
     }
 
-    /// Several playbooks may share one file of variables, so a quiet job only hears of a name that looks misspelt.
+    /// Several playbooks may share one file of variables, so a quiet job only hears of what looks like a mistake.
     private func warn(of stray: StrayVariable) {
         // A single command has no inputs.
         guard output.origin == nil else { return }
-        if !output.isQuiet || stray.isMisspelt(besidePlaybook: request.source.path, builtIn: Catalog.all.playbooks) {
+        if !output.isQuiet || stray.isMistake(besidePlaybook: request.source.path, builtIn: Catalog.all.playbooks) {
             output.warnEvenIfQuiet(stray.warning)
         }
     }

@@ -208,6 +208,8 @@ package final class AtomicFile: Sendable {
 
     private static func sync(folder: String, for path: String) throws(FileProblem) {
         let descriptor = Glibc.open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        // A directory that may be written but not read cannot be synced, and the file is there all the same.
+        if descriptor < 0, errno == EACCES { return }
         guard descriptor >= 0 else { throw FileProblem(path, "its directory cannot be opened", errno) }
         defer { Glibc.close(descriptor) }
         // Some file systems cannot sync a folder and report an error; the file itself is synced.

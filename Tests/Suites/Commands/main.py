@@ -47,12 +47,14 @@ from backups.retention import overlaps, retention
 from backups.room import room
 from backups.series import (
     built_in_backup,
+    continued_encryption,
     encryption,
     late_losses,
     leases_hide_nothing,
     new_identity,
     newest_age,
     reading,
+    shared_directory,
 )
 from backups.side_faults import side_faults
 from backups.year import year
@@ -327,6 +329,7 @@ TRIALS = {
     for trial in (
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         room, year,
+        continued_encryption, shared_directory,
         encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,

@@ -87,11 +87,8 @@ extension AgeRecipient {
 }
 
 extension BackupAddress {
-    /// Whether the name promises that the file is encrypted.
-    package var looksEncrypted: Bool { name.lowercased().hasSuffix(".age") }
-
-    /// A warning if the name promises an encryption that a file for these recipients does not have.
-    package func warning(encryptedFor recipients: [AgeRecipient]) -> String? {
-        recipients.isEmpty && looksEncrypted ? "\(self) is not encrypted, although its name ends in .age" : nil
+    /// Why a plain file must not have this name; nil if it may.
+    package var objectionToPlainFile: String? {
+        name.lowercased().hasSuffix(".age") ? "\(self) would not be encrypted, although its name ends in .age" : nil
     }
 }

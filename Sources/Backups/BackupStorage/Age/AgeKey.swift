@@ -28,6 +28,9 @@ package struct AgeIdentity: Sendable {
         self.publicKey = publicKey
     }
 
+    /// Its public key, as in `age1…`.
+    package var recipient: String { Bech32.encode(publicKey, prefix: "age") }
+
     /// The keys of this kind in the text of a key file; nil if it has none.
     package static func all(in text: String) -> [AgeIdentity]? {
         let identities = AgeKeyFile(Array(text.utf8)).identities
@@ -47,8 +50,7 @@ enum Bech32 {
         let values = text.utf8.dropFirst(prefix.utf8.count + 1).map { digits.firstIndex(of: $0) }
         guard values.count > 6, !values.contains(nil) else { return nil }
         let numbers = values.compactMap(\.self)
-        let start = prefix.utf8.map { Int($0 >> 5) } + [0] + prefix.utf8.map { Int($0 & 31) }
-        guard checksum(start + numbers) == 1 else { return nil }
+        guard checksum(prefix, numbers) == 1 else { return nil }
         var (bytes, bits, count): ([UInt8], Int, Int) = ([], 0, 0)
         for number in numbers.dropLast(6) {
             bits = (bits << 5 | number) & 0xFFF
@@ -60,8 +62,20 @@ enum Bech32 {
         return count < 5 && bits & (1 << count - 1) == 0 ? bytes : nil
     }
 
-    private static func checksum(_ values: [Int]) -> Int {
-        values.reduce(1) { sum, value in
+    /// The text of some bytes.
+    static func encode(_ bytes: [UInt8], prefix: String) -> String {
+        let bits = bytes.flatMap { byte in (0..<8).map { Int(byte >> (7 - $0) & 1) } }
+        let numbers = stride(from: 0, to: bits.count, by: 5).map { start in
+            (start..<start + 5).reduce(0) { $0 << 1 | ($1 < bits.count ? bits[$1] : 0) }
+        }
+        let sum = checksum(prefix, numbers + [0, 0, 0, 0, 0, 0]) ^ 1
+        let end = (0..<6).map { sum >> (5 * (5 - $0)) & 31 }
+        return "\(prefix)1" + String(decoding: (numbers + end).map { digits[$0] }, as: UTF8.self)
+    }
+
+    private static func checksum(_ prefix: String, _ numbers: [Int]) -> Int {
+        let start = prefix.utf8.map { Int($0 >> 5) } + [0] + prefix.utf8.map { Int($0 & 31) }
+        return (start + numbers).reduce(1) { sum, value in
             let top = sum >> 25
             let next = (sum & 0x1FF_FFFF) << 5 ^ value
             let generators = [0x3B6A_57B2, 0x2650_8E6D, 0x1EA1_19FA, 0x3D42_33DD, 0x2A14_62B3]

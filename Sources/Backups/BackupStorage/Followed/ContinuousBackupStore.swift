@@ -70,6 +70,15 @@ package struct ContinuousBackupStore: Sendable {
         self.address = address
     }
 
+    /// Whether the newest snapshot of a store is encrypted; false if it has none.
+    package static func endsEncrypted(_ address: BackupAddress, _ stores: BackupStores) async throws(BackupProblem)
+        -> Bool
+    {
+        let snapshots = Self(address, try await files(in: address, stores).files)?.histories.flatMap(\.snapshots)
+        guard let newest = snapshots?.max(by: { $0.time < $1.time })?.address else { return false }
+        return AgeDecryption.recognizes(try await stores.of(newest).start(of: newest.name, count: 1024))
+    }
+
     /// The same place with only these histories; nil if none remains.
     package func keeping(_ kept: [History]) -> ContinuousBackupStore? {
         var store = self

@@ -39,6 +39,11 @@ package struct BackupSeries: Sendable {
         return Timestamp(stamp: String(name).dropFirst(prefix.count).dropLast(suffix.count))
     }
 
+    /// Whether a name differs from those of this series only in the endings that encryption and compression add.
+    func isEncryptedVariant(_ name: String) -> Bool {
+        [".age", ".zst.age"].contains { name.hasSuffix($0) && isOne(String(name.dropLast($0.count))) }
+    }
+
     /// The time in the name of one of its backups.
     func time(of backup: BackupAddress) -> Timestamp {
         time(in: RcloneStore.parts(backup.name).name) ?? Timestamp(milliseconds: 0)

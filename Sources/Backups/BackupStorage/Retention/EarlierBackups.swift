@@ -12,6 +12,8 @@ package struct EarlierBackups: Sendable {
     let files: [StoredFile]
     /// The other files, of a run that has overtaken this one, or of a wrong clock.
     let laterFiles: [StoredFile]
+    /// The newest file whose name would be of the series without its ending `.age`.
+    private let encryptedVariant: StoredFile?
     /// What the last of `files` are, in the same order.
     private(set) var found: [NotedBackup] = []
 
@@ -23,7 +25,9 @@ package struct EarlierBackups: Sendable {
         self.series = series
         self.cluster = cluster
         self.stores = stores
-        let all = try await series.files(startingWith: series.prefix, stores).filter { series.time(in: $0.name) != nil }
+        let listed = try await series.files(startingWith: series.prefix, stores)
+        let all = listed.filter { series.time(in: $0.name) != nil }
+        encryptedVariant = listed.last { series.isEncryptedVariant($0.name) }
         files = all.filter { series.address(of: $0.name).name < series.new.name }
         laterFiles = Array(all.dropFirst(files.count))
         while !isComplete, case let own = own(among: found), own.count <= Self.mostUncounted,
@@ -57,10 +61,18 @@ package struct EarlierBackups: Sendable {
         {
             return address
         }
-        guard let address = newest.map({ BackupAddress($0) }),
+        guard let address = newest == nil ? await predecessor(among: all) : newest.map({ BackupAddress($0) }),
             let start = try? await stores.of(address).start(of: address.name, count: 1024)
         else { return nil }
         return AgeDecryption.recognizes(start) ? address : nil
+    }
+
+    /// The backup that the first one of this cluster continues: the newest one of members with the same names and URLs,
+    /// which a restore has replaced, or one that has an encrypted file's name.
+    private func predecessor(among backups: [NotedBackup]) async -> BackupAddress? {
+        let variant = (try? await identify([encryptedVariant].compactMap(\.self))) ?? []
+        return (backups + variant).map(\.identity).filter { !$0.marks.isDisjoint(with: cluster.marks) }
+            .map(\.path).max().map { BackupAddress($0) }
     }
 
     /// The backups of this cluster, the oldest first.

@@ -25,7 +25,8 @@ extension RetentionPolicy {
         if !early.isEmpty {
             let names = Self.names(early.map(\.address))
             let warns = verdicts.contains { goes($0) && isPrecious($0) }
-            notes.append(StepNote("there is not enough space, so \(names) must be deleted first", kind: warns ? .warning : .plain))
+            let note = "there is not enough space, so \(names) must be deleted first"
+            notes.append(StepNote(note, kind: warns ? .warning : .plain))
         }
         let next = candidates(withNewest: false).filter { !goes($0) }
         if !isCertain, next.contains(where: \.stays) {
@@ -40,7 +41,7 @@ extension RetentionPolicy {
         let others = gone.filter { !isPrecious($0) }.map(\.backup.address)
         let entries = gone.filter(isPrecious).map { verdict in
             let what = verdict.isHeld ? Self.described(verdict) : "the newest backup, \(verdict.backup.address)"
-            let cause = "there was not enough space, so retention has deleted \(what), before the new snapshot was saved"
+            let cause = "there was not enough space, so retention has deleted \(what) before saving the snapshot"
             let help = "add space for more backups, or delete or move the held backups that you do not need there"
             return StepNote(Attention(.deletedForRoom, cause, help: help))
         }

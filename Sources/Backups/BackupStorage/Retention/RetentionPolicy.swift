@@ -1,28 +1,28 @@
 import PlaybookRecord
 
-/// Decides which backups stay, and which go first if room is short. It reads and changes nothing.
+/// Decides which backups stay, and which go first if space is short. It reads and changes nothing.
 ///
-/// The numbers of the rules are those of "Which backups stay" in `docs/tasks/backups.md`.
+/// `docs/tasks/backups.md` explains the rules.
 package struct RetentionPolicy: Sendable {
     /// Why a backup stays once the new one exists.
     struct Reasons: OptionSet {
         let rawValue: Int
 
-        /// Rule 1: it is among the newest that `keep` counts.
+        /// It is among the newest that `keep` counts.
         static let recent = Reasons(rawValue: 1)
-        /// Rule 1: it is the last of its day, week, month or year.
+        /// It is the last of its day, week, month or year.
         static let period = Reasons(rawValue: 2)
-        /// Rule 1: its name is old, but its revision is high, as after a wrong clock or a restore.
+        /// Its name is old, but its revision is high, as after a wrong clock or a restore.
         static let highRevision = Reasons(rawValue: 4)
-        /// Rule 2: it is the only sign of a loss that has no marker.
+        /// It is the only sign of a loss that has no marker.
         static let evidence = Reasons(rawValue: 8)
-        /// Rule 3: it is from before a fallen revision, or before one of the last mass deletions.
+        /// It is from before a drop in the revision, or before one of the last mass deletions.
         static let loss = Reasons(rawValue: 16)
-        /// Rule 3: it is the marked backup with by far the most keys.
+        /// It is the marked backup with by far the most keys.
         static let fullest = Reasons(rawValue: 32)
     }
 
-    /// Rule 4: the order in which backups go for room. Within a rank, the oldest goes first.
+    /// The order in which backups are deleted to free space. Within a rank, the oldest goes first.
     enum Rank: CaseIterable {
         case surplus, held, ordinary
     }
@@ -30,7 +30,7 @@ package struct RetentionPolicy: Sendable {
     /// What becomes of one backup.
     struct Verdict {
         var backup: StoredBackup
-        /// Rule 2: the loss that marks it.
+        /// The loss that marks it.
         var loss: BackupLoss?
         var reasons: Reasons = []
         /// Nil if it never goes for room.
@@ -153,7 +153,7 @@ package struct RetentionPolicy: Sendable {
         return surplus.isEmpty ? Self.first(of: candidates, freeing: bytes) : surplus.map(\.backup)
     }
 
-    /// All backups that may go for room, in their order. At least `keep` files remain, and as many as the periods have.
+    /// All backups that may are deleted to free space, in their order. At least `keep` files remain, and as many as the periods have.
     func candidates(withNewest: Bool) -> [Verdict] {
         let allowed = verdicts.dropLast(withNewest ? 0 : 1)
         let ranked = Rank.allCases.flatMap { rank in allowed.filter { $0.rank == rank } }

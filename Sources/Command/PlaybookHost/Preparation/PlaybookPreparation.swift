@@ -39,7 +39,7 @@ final class PlaybookPreparation {
         var playbook = try usablePlaybook()
         // A saved plan and a resumed run have their inputs already, and a folder is checked as a whole.
         if request.earlierPlaybook == nil, !request.inputs.areShared {
-            StrayVariable.all(in: environment, beside: playbook.inputs).forEach(warn)
+            StrayVariable.all(in: environment, beside: playbook).forEach(warn)
         }
         let identity = identity(bytesWithIncludes, name: playbook.name)
         let (started, stamp) = await start(of: playbook)

@@ -8,6 +8,8 @@ package struct StrayVariable: Sendable {
     private let meant: String?
     /// The names of the inputs.
     private let inputs: [String]
+    /// The called playbook that would encrypt with this variable if it were run itself.
+    private var unencryptedCall: String?
 
     /// The variables that match none of these inputs, in the order of their names.
     package static func all(in environment: HostEnvironment, beside inputs: [InputDeclaration]) -> [StrayVariable] {
@@ -20,19 +22,39 @@ package struct StrayVariable: Sendable {
         }
     }
 
+    /// The variables that match no input of a playbook.
+    package static func all(in environment: HostEnvironment, beside playbook: Playbook) -> [StrayVariable] {
+        let calls = playbook.allSteps.flatMap(\.calls).filter { $0.arguments[encryptionInput] == nil }
+        return all(in: environment, beside: playbook.inputs).map { stray in
+            var stray = stray
+            stray.unencryptedCall =
+                calls.first { call in
+                    call.inputs.contains { $0.name == encryptionInput && $0.variable == stray.variable }
+                }?.name
+            return stray
+        }
+    }
+
+    private static let encryptionInput = "encrypt_for"
+
     /// Names the variable, but never its value.
     package var warning: String {
+        if let unencryptedCall {
+            return "the environment variable \(variable) does not reach the called playbook \(unencryptedCall), so its "
+                + "backups are not encrypted; declare the input \(Self.encryptionInput), and pass it on in with:"
+        }
         let choices = inputs.isEmpty ? "no inputs are declared" : "the inputs are \(inputs.joined(separator: ", "))"
         let advice = meant.map { "did you mean \($0)?" } ?? choices
         return "the environment variable \(variable) matches no input, so it is ignored; \(advice)"
     }
 
-    /// Whether it is probably misspelt, and not meant for another playbook that shares the file of variables.
+    /// Whether it is probably a mistake, and not meant for another playbook that shares the file of variables.
     ///
     /// - Parameters:
     ///   - path: the path of the playbook, beside which the other playbooks are.
     ///   - builtIn: the texts of the built-in playbooks.
-    package func isMisspelt(besidePlaybook path: String, builtIn: [String]) -> Bool {
+    package func isMistake(besidePlaybook path: String, builtIn: [String]) -> Bool {
+        if unencryptedCall != nil { return true }
         guard meant != nil else { return false }
         let ofBuiltIn = builtIn.flatMap { YAMLDocument.parse($0, name: "").root?["inputs"]?.entries?.map(\.key) ?? [] }
         return !InputFiles.declared(beside: path).union(ofBuiltIn).contains {

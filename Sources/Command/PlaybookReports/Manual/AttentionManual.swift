@@ -39,7 +39,8 @@ extension AttentionCode {
         case .backupNotCompared:
             "The cluster has a quorum, but its keys could not be compared with those of its last backup, so a mass deletion may be missed."
         case .deletedForRoom: "A held backup, or the newest one, was deleted to free space for a new backup."
-        case .retentionFailed: "Old backups could not be listed, marked or deleted, so their disk or bucket may fill up."
+        case .retentionFailed:
+            "Old backups could not be listed, marked or deleted, so their disk or bucket may fill up."
         case .backupFromFuture: "A backup is dated in the future, so a clock is wrong, or was wrong."
         case .backupOutdated: "A rehearsal found that the newest backup is older than it should be."
         case .peerCertificateExpiring:

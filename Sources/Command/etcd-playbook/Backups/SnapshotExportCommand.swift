@@ -64,6 +64,11 @@ struct SnapshotExportCommand: ReportingCommand {
     func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> KeyExportRecord {
         let source = try backups.source(file, output)
         let (address, stores, help) = (BackupAddress(new: to), source.reader.stores, "specify another file with --to")
+        if let objection = address.objectionToPlainFile {
+            throw SessionFailure(
+                .refused, objection,
+                help: "snapshot export does not encrypt: choose another name, and encrypt the file with age afterwards")
+        }
         let backup = try await output.openExactly(source)
         do throws(BackupProblem) { try await stores.check(address, replacing: false) } catch {
             throw SessionFailure(writing: StepFailure(error), help: help)
@@ -89,9 +94,6 @@ struct SnapshotExportCommand: ReportingCommand {
                 try await file.finish()
             }
         } catch { throw SessionFailure(writing: error, help: help) }
-        if let warning = address.warning(encryptedFor: []) {
-            output.warn("\(warning); snapshot export does not encrypt, so encrypt the file with age afterwards")
-        }
         return KeyExportRecord(path: to, source: file, keys: keys.count, revision: revision)
     }
 

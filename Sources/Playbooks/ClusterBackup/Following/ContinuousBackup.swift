@@ -73,6 +73,7 @@ package struct ContinuousBackup: Sendable {
     /// - Throws: why it cannot begin. Later, it waits for the cluster and the store as long as it takes.
     package func run() async throws(StepFailure) {
         try await expectWritableStore()
+        try await expectEncryption()
         if let warning = store.warningIfLocal { report(warning, true) }
         if let known = folder.state {
             report("history \(known.history) continues after revision \(known.revision)", false)
@@ -100,6 +101,19 @@ package struct ContinuousBackup: Sendable {
         }.result
         guard let problem = problem ?? nil, !problem.isTemporary, problem.kind != .cancelled else { return }
         throw StepFailure(problem)
+    }
+
+    /// Refuses to continue an encrypted backup in plain text. If the store does not answer, the local state decides.
+    private func expectEncryption() async throws(StepFailure) {
+        let base = folder.state?.base
+        guard settings.encoding.recipients.isEmpty, base?.recipients.isEmpty != true else { return }
+        let stored = await within(.seconds(3)) { () -> Bool? in
+            try? await ContinuousBackupStore.endsEncrypted(store, stores)
+        }.result
+        guard (stored ?? nil) ?? (base != nil) else { return }
+        throw StepFailure(
+            .refused, "the changes would not be encrypted, although the newest snapshot in \(store) is",
+            help: "set --encrypt-for to an age public key. To stop encrypting on purpose, use another destination")
     }
 
     private func keepWatching() async {

@@ -2,29 +2,38 @@ import BackupStorage
 import EtcdSnapshot
 import PlaybookRecord
 
-/// The cluster into which keys are restored. Other clusters can have backups in the same folder.
+/// The cluster that a backup is restored into, or compared with. Other clusters can have backups in the same folder.
 package struct ConnectedCluster: Sendable {
     private let id: UInt64
     private let members: Set<UInt64>
+    private let acceptsOthers: Bool
 
-    package init(id: UInt64, members: Set<UInt64>) {
+    /// - Parameter acceptsOthers: whether the newest backup of all will do if this cluster has none, as after a restore
+    ///   has given it a new ID. Otherwise a folder with several other clusters is ambiguous.
+    package init(id: UInt64, members: Set<UInt64>, acceptsOthers: Bool = false) {
         self.id = id
         self.members = members
+        self.acceptsOthers = acceptsOthers
     }
 
-    /// Opens the newest backup of this cluster in a folder. If it has none, it opens the newest of all, which is in doubt
-    /// if the folder has several clusters.
+    /// Opens the newest backup of this cluster in a folder. If it has none, it opens the newest of all.
     ///
     /// - Parameter newest: opens the newest backup of a part of the folder.
     func open(
         _ folder: BackupFolder, _ source: BackupSource,
         newest: (BackupFolder) async throws(BackupProblem) -> OpenedBackup
     ) async throws(BackupProblem) -> OpenedBackup {
+        // Only a choice from the whole folder names the clusters before this one.
+        let newestOfAll = acceptsOthers ? try await newest(folder) : nil
+        if let newestOfAll {
+            guard let identity = try? await newestOfAll.identity(), !isOwn(identity) else { return newestOfAll }
+        }
         let identities = try await source.reader.stores.identities(of: folder.backups)
         let series = BackupIdentity.series(identities)
         let lineages = try await folder.followed?.lineages(source.reader) ?? []
         let own = series.filter { $0.contains(where: isOwn) }.joined()
         guard !own.isEmpty || lineages.contains(where: { $0.cluster == id }) else {
+            if let newestOfAll { return newestOfAll }
             let followed = Dictionary(lineages.compactMap { lineage in lineage.cluster.map { ($0, lineage) } }) { $1 }
             let backup = try await newest(folder)
             guard series.count > 1 || followed.count > 1, var choice = backup.choice else { return backup }

@@ -32,7 +32,7 @@ struct RecordState: Action {
               with: {to: states/production.yaml, prefixes: [/config/]}
             """)
     ]
-    static let traits: Set<ActionTrait> = [.notRehearsed, .unconditional]
+    static let traits: Set<ActionTrait> = [.notRehearsed, .unconditional, .comparesMembers]
     static let changesCluster = false
 
     @Argument("The file to write; a missing directory is created.", isPath: true) var to: String

@@ -71,6 +71,7 @@ struct Export: Action {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
+        try place.expectEncryption(of: address)
         var request = GetRequest(range.range)
         request.keysOnly = true
         request.limit = 50

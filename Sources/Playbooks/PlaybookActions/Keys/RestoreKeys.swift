@@ -327,7 +327,11 @@ struct RestoreKeys: Action, ReadsFiles {
     private func read(_ part: Part, _ cluster: ClusterReader) async throws(StepFailure) -> Past {
         guard let from = part.from else { return Past(keys: try await history(of: [part], cluster)) }
         let moment = Moment(at: part.time, revision: part.revision)
-        let backup = try await place.open(from, at: moment, cluster, prefersOwnCluster: true)
+        let backup = try await place.open(from, at: moment, cluster) {
+            // A cluster that does not say who it is has no backups of its own.
+            let view = try? await cluster.view()
+            return ConnectedCluster(id: view?.id ?? 0, members: Set(view?.members.map(\.id) ?? []))
+        }
         do throws(BackupProblem) {
             let keys = try await ExtractedKeys(part.selection, of: backup)
             let leases = try await backup.read { database throws(SnapshotError) in try database.leases() }

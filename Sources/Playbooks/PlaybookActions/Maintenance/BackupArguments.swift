@@ -59,11 +59,27 @@ struct NewBackupArguments: ArgumentSet {
         }
     }
 
+    /// Refuses a plain file where the operator expects an encrypted one.
+    ///
+    /// - Parameter previous: the newest backup, if it is encrypted.
+    func expectEncryption(of address: BackupAddress, after previous: BackupAddress? = nil) throws(StepFailure) {
+        guard encryptFor.isEmpty else { return }
+        let advice =
+            "set encrypt-for, or the input encrypt_for of a built-in playbook, to an age public key. "
+            + "To stop encrypting on purpose"
+        if let objection = address.objectionToPlainFile {
+            throw StepFailure(.refused, objection, help: "\(advice), choose a name without that ending")
+        }
+        guard let previous else { return }
+        throw StepFailure(
+            .refused, "the snapshot would not be encrypted, although this cluster's newest backup, \(previous), is",
+            help: "\(advice), write to another directory, or move the encrypted backups out of this one")
+    }
+
     /// What a report says about the name of the new file.
     func notes(about address: BackupAddress) -> [StepNote] {
         let looksCompressed = [".zst", ".zst.age", ".gz", ".gz.age"].contains(where: address.name.hasSuffix)
         return [
-            address.warning(encryptedFor: encoding.recipients).map { StepNote("\($0); set encrypt-for") },
             address.warningIfLocal.map { StepNote.warning($0) },
             looksCompressed && !compress
                 ? "\(address) is not compressed, despite its name; to compress it with zstd, set compress" : nil,
@@ -93,18 +109,14 @@ struct OldBackupArguments: ArgumentSet {
     ///
     /// - Parameters:
     ///   - moment: the state of a followed cluster to read.
-    ///   - prefersOwnCluster: whether the backups of the connected cluster come first in a directory.
-    func open(_ name: String, at moment: Moment?, _ cluster: ClusterReader, prefersOwnCluster: Bool = false)
-        async throws(StepFailure) -> OpenedBackup
-    {
+    ///   - preferring: finds the cluster whose backups come first in a directory.
+    func open(
+        _ name: String, at moment: Moment?, _ cluster: ClusterReader,
+        preferring: () async -> ConnectedCluster? = { nil }
+    ) async throws(StepFailure) -> OpenedBackup {
         let source = BackupSource(name, at: moment, try await reader(of: name, cluster))
         let backup = try await StepFailure.wrapping { () async throws(BackupProblem) in
-            try await OpenedBackup.open(source) {
-                guard prefersOwnCluster else { return nil }
-                // A cluster that does not say who it is has no backups of its own.
-                let view = try? await cluster.view()
-                return ConnectedCluster(id: view?.id ?? 0, members: Set(view?.members.map(\.id) ?? []))
-            }
+            try await OpenedBackup.open(source, preferring: preferring)
         }
         guard let choice = backup.choice, let doubt = choice.doubts.first else { return backup }
         guard doubt.candidates.isEmpty else {
@@ -124,6 +136,11 @@ struct OldBackupArguments: ArgumentSet {
             try await backup.read { database throws(SnapshotError) in try database.summarize() }
         }
         return "\(HumanValue.count(summary.keys, "key")) at revision \(summary.revision)"
+    }
+
+    /// The public keys of the secret keys with which a backup is read.
+    func recipients(of name: String, _ cluster: ClusterReader) async throws(StepFailure) -> [String] {
+        try await reader(of: name, cluster).identities.map(\.recipient)
     }
 
     private func reader(of name: String, _ cluster: ClusterReader) async throws(StepFailure) -> BackupReader {

@@ -82,25 +82,6 @@ extension Snapshot {
         }
     }
 
-    /// Refuses a plain snapshot where the operator expects an encrypted one.
-    ///
-    /// - Parameter previous: the newest backup, if it is encrypted.
-    func expectEncryption(after previous: BackupAddress?) throws(StepFailure) {
-        guard format.encryptFor.isEmpty else { return }
-        let advice =
-            "set encrypt-for, or the input encrypt_for of a built-in playbook, to an age public key. "
-            + "To stop encrypting on purpose"
-        if address.looksEncrypted {
-            throw StepFailure(
-                .refused, "\(address) would not be encrypted, although its name ends in .age",
-                help: "\(advice), choose a name without that ending")
-        }
-        guard let previous else { return }
-        throw StepFailure(
-            .refused, "the snapshot would not be encrypted, although this cluster's newest backup, \(previous), is",
-            help: "\(advice), write to another directory, or move the encrypted backups out of this one")
-    }
-
     private static func read<Value: Sendable>(
         until deadline: ContinuousClock.Instant?, _ work: @escaping @Sendable () async throws(BackupProblem) -> Value
     ) async throws(BackupProblem) -> Value {

@@ -31,7 +31,8 @@ struct Snapshot: Action {
         keep-yearly work in the same way.
 
         Without encrypt-for, the step is refused if the file name ends in .age, or if this cluster's newest backup \
-        with the same name pattern is encrypted. If that backup cannot be read, the snapshot is taken.
+        with the same name pattern is encrypted. For its first backup, a file with the added ending .age counts too, \
+        and so does a backup from before a restore. If that backup cannot be read, the snapshot is taken.
 
         The step reads all earlier backups only if one of them may have to go. If that takes more than half of its \
         timeout, it saves the snapshot, deletes nothing, and raises retention-failed.
@@ -141,7 +142,7 @@ struct Snapshot: Action {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        try expectEncryption(after: nil)
+        try format.expectEncryption(of: address)
         let view = try await cluster.view()
         let sources = try await sources(in: view, cluster)
         let source = sources[0]
@@ -165,7 +166,7 @@ struct Snapshot: Action {
         let keys = await permanentKeys(in: view, cluster)
         let free = await freeBytes(stores)
         let series = await readSeries(view, keys, isShort: free ?? .max < mostBytes(from: source), stores, cluster)
-        if saved == nil { try expectEncryption(after: series.encrypted) }
+        if saved == nil { try format.expectEncryption(of: address, after: series.encrypted) }
         return Observation(
             sources: sources, policy: series.policy, freeBytes: free, saved: saved,
             notes: view.notes(revision: source.status?.revision ?? 0, keys: keys), stores: stores)

@@ -79,7 +79,9 @@ struct Rebuild: Action {
     @Argument("The members whose hosts are lost, by name. They get no command.") var gone: [String] = []
     @Argument("The new members, as in m1=https://10.0.0.1:2380; by default the old voters that are not gone.")
     var initialCluster = ""
-    @Argument("Replace a running cluster with the backup. Its state is saved to before-rebuild-STAMP.db first.")
+    @Argument(
+        "Replace a running cluster with the backup. Its state is first saved to before-rebuild-STAMP.db, encrypted for the key of decrypt-with if that is set."
+    )
     var goBack = false
     @Argument("Rebuild although a majority of the members runs, or seems to have intact data.")
     var evenIfRepairable = false
@@ -146,10 +148,11 @@ struct Rebuild: Action {
         var source: [String] = []
     }
 
-    /// The step that saves the state of a cluster that serves.
-    func saving(_ cluster: ClusterReader) -> Snapshot {
+    /// The step that saves the state of a cluster that serves. Who encrypts backups wants no plain one.
+    func saving(_ cluster: ClusterReader) async throws(StepFailure) -> Snapshot {
         var snapshot = Snapshot()
         snapshot.to = "before-rebuild-\(cluster.stamp).db"
+        if let source { snapshot.format.encryptFor = try await backup.recipients(of: source, cluster) }
         return snapshot
     }
 
@@ -268,7 +271,9 @@ struct Rebuild: Action {
     private func open(
         _ from: String, into seen: inout Observation, _ view: ClusterView?, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [DatabaseMember] {
-        let opened = try await backup.open(from, at: Moment(at: at, revision: revision), cluster)
+        let opened = try await backup.open(from, at: Moment(at: at, revision: revision), cluster) {
+            view.map { ConnectedCluster(id: $0.id, members: Set($0.members.map(\.id)), acceptsOthers: true) }
+        }
         // The restore reports a damaged backup.
         seen.backupContents = try? await opened.read(damage: .checkedByWork) { database throws(SnapshotError) in
             try database.summarize()

@@ -128,7 +128,7 @@ struct RebuildRun: Sendable {
     }
 
     private func saveCurrentState() async throws(StepFailure) {
-        var snapshot = step.saving(executor.reader)
+        var snapshot = try await step.saving(executor.reader)
         // An interrupted run may have saved an earlier state under this name.
         snapshot.overwrite = !executor.reader.earlierCalls.isEmpty
         let found = try await snapshot.observe(executor.reader)

@@ -42,14 +42,15 @@ extension Command {
             #expect(try await folder.shell("grep -rl \(end) .").output == "./source.yaml\n")
         }
 
-        @Test("A misleading name and a readable key file cause warnings, and a command for a secret keeps its own key")
+        @Test("A misleading name is refused, a readable key file causes a warning, and a command keeps its own key")
         func warnings() async throws {
             (try await run("do put key=age/key value=1")).expect(0)
             (try await run("snapshot save plain.db.age")).expect(3, "although its name ends in .age")
             (try await run("snapshot save unencrypted.db")).expect(0)
             for line in ["do export prefix=age/ to=keys.json.age", "snapshot export unencrypted.db --to old.json.age"] {
-                (try await run(line)).expect(0, "is not encrypted, although its name ends in .age")
+                (try await run(line)).expect(3, "would not be encrypted, although its name ends in .age")
             }
+            #expect(!folder.names.contains { $0.hasSuffix(".age") })
             let saved = try await run("do export prefix=age/ to=a.json.age encrypt-for=\(Self.recipient)")
             #expect(saved.code == 0 && !saved.output.contains("not encrypted"), "\(saved)")
 

@@ -177,6 +177,33 @@ struct RebuildTests {
         }
     }
 
+    @Test("A cluster goes back to its own encrypted backup in a shared directory, and no plain snapshot is left")
+    func sharedDirectory() async throws {
+        try await RebuildHosts.with(.one) { hosts in
+            let key = "AGE-SECRET-KEY-1NZTLNRTPE8ZQY9P9SZNCX244D93H5PFU2FZDV6WZ2V9UNM2SSFQSXSSMHU"
+            let backup = [
+                "run", "backup", "--set", "encrypt_for=age1rpc8clehpy43aa9zsakqlwfmr3l824u509e39838kytqhe8vnyastmftag",
+            ]
+            try await hosts.put("early")
+            (try await hosts.tool(backup)).expect(0)
+            try await withEtcdCluster(.one) { other in
+                (try await hosts.tool(backup, adding: ["ETCDCTL_ENDPOINTS": other.endpoints[0]])).expect(0)
+            }
+            try await hosts.put("late")
+            let back = try await hosts.rebuild(
+                "from=backups", "go-back=true", "decrypt-with={env: KEY}", adding: ["KEY": key])
+            back.expect(0)
+            try await hosts.expectKeys(["early"])
+
+            let saved = try #require(hosts.folder.names.first { $0.hasPrefix("before-rebuild-") })
+            (try await hosts.folder.shell("head -c 21 \(saved)")).expect(0, "age-encryption.org/v1")
+            let forward = try await hosts.rebuild(
+                "from=\(saved)", "go-back=true", "decrypt-with={env: KEY}", adding: ["KEY": key])
+            forward.expect(0)
+            try await hosts.expectKeys(["early", "late"])
+        }
+    }
+
     @Test("A member that the backup lists without a name may be a voter, so it is not left out silently")
     func unnamedMember() async throws {
         try await RebuildHosts.with(.one) { hosts in

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from backups.retention import RECIPIENT, fill
 from backups.volume import Volume, add_ballast, mounting, space
-from launcher import call_gateway, connect, encoded, kill
+from launcher import call_gateway, connect, encoded, eventually, kill
 from Releases.web import Web
 from world import TOOL, Cluster
 
@@ -100,6 +100,44 @@ def files(cluster, folder="backups"):
 
 def is_encrypted(content):
     return content.startswith(b"age-encryption.org/")
+
+
+def continued_encryption():
+    """Neither another name, nor a restore, nor a restart of `follow` turns encrypted backups into plain ones."""
+    refused = {"code": 3, "says": "To stop encrypting on purpose"}
+    with Cluster() as cluster, Cluster() as other:
+        cluster.tool("snapshot", "save", "named/", f"encrypt-for={RECIPIENT}", "compress=true")
+        cluster.tool("snapshot", "save", "named/", **refused)
+        cluster.tool("snapshot", "save", "named/", "--endpoints", other.urls[0])
+
+        process, _ = cluster.follow(TOOL, "follow", "--to", "followed", "--encrypt-for", RECIPIENT)
+        eventually("a snapshot is stored", lambda: list(cluster.folder.glob("followed/*/snapshots/0*.db")))
+        process.terminate()
+        process.wait()
+        for state in (), ("--state-dir", "fresh"):
+            cluster.tool("follow", "--to", "followed", *state, **refused)
+
+        night(cluster, *ENCRYPTED)
+        restore_with_new_id(cluster)
+        cluster.tool("run", "backup", **refused)
+
+        (cluster.folder / "caller.yaml").write_text(
+            "version: 2\nname: caller\nsteps: [{include: 'built-in:backup', with: {folder: called}}]\n"
+        )
+        cluster.env["ETCD_PLAYBOOK_INPUT_ENCRYPT_FOR"] = RECIPIENT
+        cluster.tool("run", "caller.yaml", "--quiet", says="does not reach the called playbook")
+
+
+def shared_directory():
+    """`diff` compares the cluster with its own backup, although a neighbour's is newer."""
+    with Cluster() as cluster, Cluster() as other:
+        cluster.ctl("put", "own", "1")
+        other.ctl("put", "foreign", "1")
+        night(cluster)
+        night(cluster, "--endpoints", other.urls[0])
+        cluster.ctl("put", "later", "1")
+        shown = cluster.tool("diff", "backups", "--format", "json")
+        assert b"later" in shown and b"foreign" not in shown and b'"own"' not in shown, shown
 
 
 def encryption():

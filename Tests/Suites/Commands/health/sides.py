@@ -215,6 +215,8 @@ def jobs_on_sides():
 
         cluster.tool("do", "mirror", "prefix=kept/", "to-prefix=copy/", "--yes", says="may apply on one side only")
         assert sum(key.startswith("copy/") for key in keys_of(cluster.urls[1])) == KEYS
+        cluster.tool("do", "record-state", "to=state.yaml", "prefixes=kept/")
+        assert (cluster.folder / "state.yaml").read_text().count("kept/") >= KEYS
         (cluster.folder / "keys.yaml").write_text("new/a: b\n")
         for words in ["import"], ["sync", "prefix=new/"]:
             report = json.loads(cluster.tool("do", *words, "from=keys.yaml", "--yes", "--format=json"))

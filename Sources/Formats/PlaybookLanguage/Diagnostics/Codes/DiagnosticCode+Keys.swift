@@ -75,9 +75,8 @@ extension DiagnosticCode {
     package static let version = error(
         "EP0107", "the version of the playbook language",
         """
-        The playbook language has the versions 1 and 2. Use 2 for new playbooks: it asks for more confirmations. An \
-        included file must not have a higher version than the playbook, because the rules of the playbook apply to \
-        all steps.
+        The playbook language has the versions 1 and 2. Use 2 for new playbooks. Both have the same rules, but \
+        version 1 hides the values that are written in it.
         """,
         wrong: """
             version: 9
