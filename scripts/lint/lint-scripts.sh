@@ -30,7 +30,9 @@ if [ "${#shell[@]}" -gt 0 ]; then shellcheck "${shell[@]}"; fi
 echo "lint: ${#python[@]} new Python files and ${#shell[@]} new shell files are clean"
 
 if command -v actionlint >/dev/null; then
-    actionlint .github/workflows/*.yaml examples/ci/github-actions.yaml
+    actionlint .github/workflows/*.yaml
+    # The example has a runner label of its own, and a key that is newer than actionlint.
+    actionlint -ignore 'label "etcd" is unknown' -ignore 'unexpected key "queue"' examples/ci/github-actions.yaml
     echo "lint: the workflows are clean"
 else
     echo "lint: the workflows were not checked, because actionlint is not installed"
