@@ -18,6 +18,8 @@ import Testing
         }
         #expect(rows.count == 1)
         #expect(rows.first?.contains("| **no** |") == verdict.promisesNoChange)
-        #expect(page.split(separator: "\n").count { $0.hasPrefix("| ") } == Verdict.allCases.count + 2)
+        // The other lines of the table are its heading, its rule, and the code of `--fail-on-attention`.
+        #expect(page.contains("\n| 6 | `done` |"))
+        #expect(page.split(separator: "\n").count { $0.hasPrefix("| ") } == Verdict.allCases.count + 3)
     }
 }
