@@ -136,15 +136,20 @@ class Table:
         row = [what, f"{figure(ours)} {unit}", f"{our_memory:.0f} MiB"]
         if right:
             other, memory = (statistics.median(column) for column in zip(*right))
-            ratio = ours / other if more_is_better else other / ours
-            row += [f"{figure(other)} {unit}", f"{memory:.0f} MiB", theirs, f"{ratio:.2f}"]
+
+            def ratio(ours: float, other: float) -> float:
+                return ours / other if more_is_better else other / ours
+
+            each = [ratio(one[0], two[0]) for one, two in zip(left, right)]
+            row += [f"{figure(other)} {unit}", f"{memory:.0f} MiB", theirs, f"{ratio(ours, other):.2f}"]
+            row.append(f"{min(each):.2f} to {max(each):.2f}")
         else:
-            row += ["", "", "", ""]
+            row += [""] * 5
         self.rows.append(row)
         print("  " + " | ".join(row), file=sys.stderr, flush=True)
 
     def markdown(self):
-        head = ["what", "ours", "memory", "other", "memory", "against", "times as fast"]
+        head = ["what", "ours", "memory", "other", "memory", "against", "times as fast", "range of the rounds"]
         lines = [head, ["---"] * len(head)] + self.rows
         return "\n".join("| " + " | ".join(line) + " |" for line in lines) + "\n\n" + "\n".join(self.notes)
 
