@@ -29,9 +29,9 @@ public final class EtcdDatabase: Sendable {
 
     /// The same, and notes how much was read.
     package init(path: String, _ progress: SnapshotProgress?) throws(SnapshotError) {
-        let place = try DatabasePlace(path)
-        file = try BoltFile(place.database, progress)
-        (changes, log) = try MemberLog.read(place.log, for: file)
+        let position = try DatabasePlace(path)
+        file = try BoltFile(position.database, progress)
+        (changes, log) = try MemberLog.read(position.log, for: file)
         lost = nil
     }
 
@@ -99,12 +99,12 @@ public final class EtcdDatabase: Sendable {
         var hasher = SHA256Hasher()
         let piece = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.pieceSize, alignment: 16)
         defer { piece.deallocate() }
-        var place = 0
-        while place < end {
-            let part = UnsafeMutableRawBufferPointer(rebasing: piece[..<min(piece.count, end - place)])
-            try file.read(part, at: place)
+        var position = 0
+        while position < end {
+            let part = UnsafeMutableRawBufferPointer(rebasing: piece[..<min(piece.count, end - position)])
+            try file.read(part, at: position)
             hasher.update(UnsafeRawBufferPointer(part))
-            place += part.count
+            position += part.count
         }
         let digest = UnsafeMutableRawBufferPointer(rebasing: piece[..<SHA256Hasher.digestLength])
         try file.read(digest, at: end)
@@ -310,11 +310,11 @@ extension EtcdDatabase {
         var number: UInt64 = 0
         try items(of: .key) { (item: BoltPage.Item) throws(SnapshotError) in
             defer { number += 1 }
-            guard let place = RevisionBytes(item.key), place.revision <= revision else { return }
+            guard let position = RevisionBytes(item.key), position.revision <= revision else { return }
             // A compaction that is not finished has left items that no longer count.
-            if place.revision <= compacted, !keepsAll, !kept.contains(number) { return }
+            if position.revision <= compacted, !keepsAll, !kept.contains(number) { return }
             // Releases differ in whether they keep a deletion at the compacted revision, so etcd skips it too.
-            if place.revision == compacted, place.isDeletion { return }
+            if position.revision == compacted, position.isDeletion { return }
             hash.update(item.bytes)
         }
         return hash.value

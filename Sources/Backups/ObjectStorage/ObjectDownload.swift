@@ -11,7 +11,7 @@ package final class ObjectDownload {
     /// The first bytes, which arrived with the header.
     private var pending: [UInt8]?
     private let tag: String
-    private var place: Int64 = 0
+    private var offset: Int64 = 0
 
     /// The size of the object; nil if the store does not say it.
     package let bytes: Int64?
@@ -36,7 +36,7 @@ package final class ObjectDownload {
     /// The next bytes; nil after the last ones.
     package func next() async throws(StoreError) -> [UInt8]? {
         var failures = 0
-        while place < bytes ?? .max {
+        while offset < bytes ?? .max {
             do throws(HTTPError) {
                 let piece = if let pending { pending } else { try await stream.next() }
                 pending = nil
@@ -45,13 +45,13 @@ package final class ObjectDownload {
                     throw HTTPError(
                         .connectionLost, "the download ended before the whole object was received", sent: .unknown)
                 }
-                place += Int64(piece.count)
+                offset += Int64(piece.count)
                 return piece
             } catch {
                 let failure = StoreError(error, "reading \(name)", bucket.settings)
                 failures += 1
                 guard failure.isTemporary, failures < 5 else { throw failure }
-                let (stream, _, start) = try await Self.open(bucket, name, from: place, tag: tag)
+                let (stream, _, start) = try await Self.open(bucket, name, from: offset, tag: tag)
                 self.stream = stream
                 pending = start
             }
@@ -63,19 +63,19 @@ package final class ObjectDownload {
 
     /// Opens the object at a place, and waits for its header.
     private static func open(
-        _ bucket: Bucket, _ name: String, from place: Int64, tag: String?
+        _ bucket: Bucket, _ name: String, from offset: Int64, tag: String?
     ) async throws(StoreError) -> (HTTPStream, HTTPResponseHead, [UInt8]?) {
         try await Bucket.trying("reading \(name)") { () async throws(StoreError) in
-            try await openOnce(bucket, name, from: place, tag: tag, keys: try await bucket.settings.currentKeys())
+            try await openOnce(bucket, name, from: offset, tag: tag, keys: try await bucket.settings.currentKeys())
         }
     }
 
     private static func openOnce(
-        _ bucket: Bucket, _ name: String, from place: Int64, tag: String?, keys: AccessKeys
+        _ bucket: Bucket, _ name: String, from offset: Int64, tag: String?, keys: AccessKeys
     ) async throws(StoreError) -> (HTTPStream, HTTPResponseHead, [UInt8]?) {
         let what = "reading \(name)"
         var fields: [(name: String, value: String)] = []
-        if let tag { fields = [("range", "bytes=\(place)-"), ("if-match", tag)] }
+        if let tag { fields = [("range", "bytes=\(offset)-"), ("if-match", tag)] }
         var request = bucket.request(
             .get, name, fields: fields, bodyDigest: SHA256Hasher.hash([]).hexadecimal, keys: keys)
         request.longestSilence = bucket.timeout

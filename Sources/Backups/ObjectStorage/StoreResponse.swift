@@ -70,14 +70,15 @@ struct XMLPart {
         let bytes = Array(text.utf8)
         func find(_ tag: [UInt8], from start: Int) -> Int? {
             guard bytes.count - start >= tag.count else { return nil }
-            return (start...bytes.count - tag.count).first { place in
-                bytes[place] == tag[0] && tag.indices.allSatisfy { bytes[place + $0] == tag[$0] }
+            return (start...bytes.count - tag.count).first { offset in
+                bytes[offset] == tag[0] && tag.indices.allSatisfy { bytes[offset + $0] == tag[$0] }
             }
         }
-        var (parts, place) = ([XMLPart](), 0)
-        while let start = find(opening, from: place).map({ $0 + opening.count }), let end = find(closing, from: start) {
+        var (parts, offset) = ([XMLPart](), 0)
+        while let start = find(opening, from: offset).map({ $0 + opening.count }), let end = find(closing, from: start)
+        {
             parts.append(XMLPart(text: String(decoding: bytes[start..<end], as: UTF8.self)[...]))
-            place = end + closing.count
+            offset = end + closing.count
         }
         return parts
     }

@@ -183,7 +183,7 @@ private struct BarrierPlace: Sendable {
     let line: WaitingLine
     let front: WaitingLine.Front
 
-    var revision: Int64 { front.place.revision }
+    var revision: Int64 { front.position.revision }
 
     func giveUp() async { await line.leave(revision, front.ticket) }
 }

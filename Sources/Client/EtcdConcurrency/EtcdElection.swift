@@ -22,14 +22,15 @@ public struct EtcdElection: Sendable {
     public func campaign(_ value: some EtcdBytes) async throws -> Leadership {
         let value = value.etcdBytes
         let front = try await line.reachFront(value)
-        let place = front.place
-        let leadership = Leadership(line: line, ticket: front.ticket, revision: place.revision, header: place.header)
+        let position = front.position
+        let leadership = Leadership(
+            line: line, ticket: front.ticket, revision: position.revision, header: position.header)
         do {
-            if let found = place.found, found.value != value {
+            if let found = position.found, found.value != value {
                 try await line.session.unlessLost { try await leadership.proclaim(value) }
             }
         } catch {
-            if !front.isAgain { await line.leave(place.revision, front.ticket) }
+            if !front.isAgain { await line.leave(position.revision, front.ticket) }
             throw error
         }
         return leadership

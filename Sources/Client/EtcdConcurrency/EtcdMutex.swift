@@ -83,8 +83,8 @@ public struct EtcdLock: Sendable {
     fileprivate init(_ line: WaitingLine, _ front: WaitingLine.Front) {
         self.line = line
         ticket = front.ticket
-        revision = front.place.revision
-        header = front.place.header
+        revision = front.position.revision
+        header = front.position.header
     }
 
     /// The lock's key.

@@ -5,7 +5,7 @@ extension WaitingLine {
     /// The first place in the line, for one task.
     struct Front: Sendable {
         let ticket: Turns.Ticket
-        var place: Place
+        var position: Position
         /// Whether the task held it before it asked.
         var isAgain = false
     }
@@ -40,18 +40,18 @@ extension WaitingLine {
                 }
             case .first: break
             }
-            var place = try await join(value, ticket)
+            var position = try await join(value, ticket)
             do {
-                if !place.isFirst { place.header = try await waitForTurn(place.revision) }
+                if !position.isFirst { position.header = try await waitForTurn(position.revision) }
                 // A caller that is cancelled by now would probably discard the lock.
                 try Task.checkCancellation()
             } catch {
                 let reason = Task.isCancelled ? CancellationError() : error
-                await leave(place.revision, ticket)
+                await leave(position.revision, ticket)
                 throw reason
             }
-            ticket.hold(place.revision)
-            return Front(ticket: ticket, place: place)
+            ticket.hold(position.revision)
+            return Front(ticket: ticket, position: position)
         }
     }
 
@@ -68,24 +68,24 @@ extension WaitingLine {
             guard session.turns.isFirst(ticket) else { return nil }
         case .first: break
         }
-        let place = try await join([], ticket)
-        guard place.isFirst else {
-            if let error = await leave(place.revision, ticket) { throw error }
+        let position = try await join([], ticket)
+        guard position.isFirst else {
+            if let error = await leave(position.revision, ticket) { throw error }
             return nil
         }
-        ticket.hold(place.revision)
-        return Front(ticket: ticket, place: place)
+        ticket.hold(position.revision)
+        return Front(ticket: ticket, position: position)
     }
 
     /// Takes the session's place for the first turn, which ends if that fails.
-    private func join(_ value: [UInt8], _ ticket: Turns.Ticket) async throws -> Place {
+    private func join(_ value: [UInt8], _ ticket: Turns.Ticket) async throws -> Position {
         var hasLostRequest = false
         do {
             // The deletion of a key that was given up may still arrive, and the next holder needs a higher revision.
             if session.leftovers.beginJoining(claim) { try await session.removeLeftover(claim) }
-            let place = try await join(value, hasLostRequest: &hasLostRequest)
-            session.leftovers.endJoining(claim, revision: place.revision, hasLostRequest: hasLostRequest)
-            return place
+            let position = try await join(value, hasLostRequest: &hasLostRequest)
+            session.leftovers.endJoining(claim, revision: position.revision, hasLostRequest: hasLostRequest)
+            return position
         } catch {
             session.leftovers.endJoining(claim, revision: nil, hasLostRequest: hasLostRequest)
             // The place may exist although no response said so.
@@ -101,8 +101,8 @@ extension WaitingLine {
             ticket.end()
             return nil
         }
-        let place = Place(revision: revision, isFirst: true, found: found, header: header)
-        return Front(ticket: ticket, place: place, isAgain: true)
+        let position = Position(revision: revision, isFirst: true, found: found, header: header)
+        return Front(ticket: ticket, position: position, isAgain: true)
     }
 
     private func waitForTasks(

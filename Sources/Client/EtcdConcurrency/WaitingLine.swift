@@ -16,7 +16,7 @@ struct WaitingLine: Sendable {
     var key: [UInt8] { prefix + [UInt8](String(UInt64(bitPattern: session.lease), radix: 16).utf8) }
 
     /// The place of a session in the line.
-    struct Place: Sendable {
+    struct Position: Sendable {
         /// The revision that created the session's key.
         var revision: Int64
         /// Whether there is no earlier place.
@@ -29,7 +29,7 @@ struct WaitingLine: Sendable {
     /// Takes the session's place, or finds it where the session has one.
     ///
     /// - Parameter hasLostRequest: set if a request got no response, so that it may create the key at any later time.
-    func join(_ value: [UInt8], hasLostRequest: inout Bool) async throws -> Place {
+    func join(_ value: [UInt8], hasLostRequest: inout Bool) async throws -> Position {
         let txn = Txn(
             if: [.absent(key)],
             then: [.put(PutRequest(key: key, value: value, lease: session.lease)), .get(first)],
@@ -46,7 +46,7 @@ struct WaitingLine: Sendable {
             throw ConcurrencyError.sessionExpired(session.loss)
         }
         let revision = found?.createRevision ?? response.header.revision
-        return Place(
+        return Position(
             revision: revision, isFirst: first.createRevision == revision, found: found, header: response.header)
     }
 

@@ -47,11 +47,11 @@ enum SocketHolder {
         let ends = Array("\(loopback(local)) \(loopback(remote))".utf8)
         return ((try? readBytes("/proc/self/net/tcp")) ?? []).withUnsafeBytes { table in
             guard let start = table.baseAddress else { return nil }
-            var place = 0
-            while let end = memchr(start + place, Int32(UInt8(ascii: "\n")), table.count - place) {
-                place = start.distance(to: end) + 1
+            var offset = 0
+            while let end = memchr(start + offset, Int32(UInt8(ascii: "\n")), table.count - offset) {
+                offset = start.distance(to: end) + 1
                 // Each line starts with its number, a colon and a space.
-                guard let mark = memchr(start + place, Int32(UInt8(ascii: ":")), table.count - place) else { break }
+                guard let mark = memchr(start + offset, Int32(UInt8(ascii: ":")), table.count - offset) else { break }
                 let first = start.distance(to: mark) + 2
                 guard first + ends.count < table.count, memcmp(start + first, ends, ends.count) == 0 else { continue }
                 let line = table[first...].prefix { $0 != UInt8(ascii: "\n") }

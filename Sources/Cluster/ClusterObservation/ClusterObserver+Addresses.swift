@@ -20,13 +20,13 @@ extension ClusterObserver {
     /// by chance.
     func includingVoter(_ answers: [Answer]) async -> [Answer] {
         guard answers.allSatisfy({ $0.header == nil || $0.status?.isLearner == true }),
-            let place = answers.firstIndex(where: { $0.header != nil })
+            let index = answers.firstIndex(where: { $0.header != nil })
         else { return answers }
         var answers = answers
-        for _ in 0..<Self.drawsOfBalancer where answers[place].status?.isLearner == true {
-            let next = await answer(of: answers[place].endpoint)
+        for _ in 0..<Self.drawsOfBalancer where answers[index].status?.isLearner == true {
+            let next = await answer(of: answers[index].endpoint)
             guard next.header != nil else { break }
-            answers[place] = next
+            answers[index] = next
         }
         return answers
     }

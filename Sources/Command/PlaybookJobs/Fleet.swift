@@ -21,12 +21,12 @@ package struct Fleet: Sendable {
         await withTaskGroup(of: (Int, ClustersRecord.Cluster).self) { group in
             var clusters = contexts.map { ClustersRecord.Cluster(context: $0) }
             for (index, context) in contexts.enumerated() {
-                if index >= parallel, let (place, cluster) = await group.next() { clusters[place] = cluster }
+                if index >= parallel, let (position, cluster) = await group.next() { clusters[position] = cluster }
                 guard !Task.isCancelled else { break }
                 let failed = clusters.filter(\.hasFailed)
                 group.addTask { (index, await work(context, failed)) }
             }
-            for await (place, cluster) in group { clusters[place] = cluster }
+            for await (position, cluster) in group { clusters[position] = cluster }
             return ClustersRecord(clusters)
         }
     }

@@ -197,9 +197,9 @@ extension CommandOutput {
 
 /// The names that make a path with `{context}` the path of a file.
 private func namesOfContexts(inPath path: String) -> [String] {
-    guard let place = path.firstRange(of: Fleet.placeholder) else { return [] }
-    let start = path[..<place.lowerBound].lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex
-    let (before, after) = (path[start..<place.lowerBound], path[place.upperBound...].prefix { $0 != "/" })
+    guard let range = path.firstRange(of: Fleet.placeholder) else { return [] }
+    let start = path[..<range.lowerBound].lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex
+    let (before, after) = (path[start..<range.lowerBound], path[range.upperBound...].prefix { $0 != "/" })
     let entries = (try? namesInFolder(start == path.startIndex ? "." : String(path[..<start]))) ?? []
     let names = Set(entries.map { String($0.dropFirst(before.count).dropLast(after.count)) })
     return names.filter { !$0.isEmpty && isRegularFile(Fleet.path(path, of: $0)) }.sorted()

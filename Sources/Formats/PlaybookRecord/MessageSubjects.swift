@@ -55,13 +55,13 @@ package struct MessageSubjects: Sendable, Hashable {
             var form = message
             let member = Self.takeFirst(of: members, from: &form, leaving: Group.memberMark)
             let address = Self.takeFirst(of: addresses, from: &form, leaving: Group.addressMark)
-            let place = byForm[form]?.first { areAlike(groups[$0].first, index) } ?? groups.count
-            if place == groups.count {
+            let position = byForm[form]?.first { areAlike(groups[$0].first, index) } ?? groups.count
+            if position == groups.count {
                 groups.append(Group(first: index, form: form))
-                byForm[form, default: []].append(place)
+                byForm[form, default: []].append(position)
             }
-            if let member { groups[place].members.insert(member) }
-            if let address { groups[place].addresses.insert(address) }
+            if let member { groups[position].members.insert(member) }
+            if let address { groups[position].addresses.insert(address) }
         }
         return groups
     }

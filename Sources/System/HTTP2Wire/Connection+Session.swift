@@ -65,10 +65,10 @@ extension Connection {
 
     /// Gives the next bytes of a request to the session.
     static let readBody: nghttp2_data_source_read_callback = { _, _, room, size, flags, source, user in
-        guard let room, let flags, let place = source?.pointee.ptr else {
+        guard let room, let flags, let pointer = source?.pointee.ptr else {
             return Int(NGHTTP2_ERR_CALLBACK_FAILURE.rawValue)
         }
-        let exchange = Unmanaged<Exchange>.fromOpaque(place).takeUnretainedValue()
+        let exchange = Unmanaged<Exchange>.fromOpaque(pointer).takeUnretainedValue()
         var count = 0
         Connection.of(user) {
             count = $0.give(exchange, to: UnsafeMutableRawBufferPointer(start: room, count: size), flags)

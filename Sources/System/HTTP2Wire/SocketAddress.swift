@@ -60,8 +60,8 @@ extension SocketAddress {
             kinds[entry.ai_family, default: []].append(SocketAddress(address, entry.ai_addrlen))
         }
         let longest = kinds.values.map(\.count).max() ?? 0
-        return (0..<longest).flatMap { place in
-            order.compactMap { kind in kinds[kind].flatMap { $0.count > place ? $0[place] : nil } }
+        return (0..<longest).flatMap { index in
+            order.compactMap { kind in kinds[kind].flatMap { $0.count > index ? $0[index] : nil } }
         }
     }
 }
@@ -103,9 +103,9 @@ struct ConnectionRace {
     /// - Parameter watch: registers a new socket, so that this is called again when it changes.
     mutating func advance(_ now: UInt64, watch: (Int32) -> Void) -> Outcome {
         while true {
-            for (place, attempt) in attempts.enumerated().reversed() {
+            for (index, attempt) in attempts.enumerated().reversed() {
                 // Calling connect() again returns the state of the attempt.
-                if let file = judge(attempt.address.connect(attempt.file), place) { return .connected(file) }
+                if let file = judge(attempt.address.connect(attempt.file), index) { return .connected(file) }
             }
             guard attempts.isEmpty || now >= nextStart else { return .waits }
             guard let address = untried.popFirst() else {
@@ -127,17 +127,17 @@ struct ConnectionRace {
     }
 
     /// Handles the result of an attempt. Returns its socket if it is connected, and closes the others.
-    private mutating func judge(_ error: Int32, _ place: Int) -> Int32? {
+    private mutating func judge(_ error: Int32, _ index: Int) -> Int32? {
         switch error {
         case 0, EISCONN:
-            winner = attempts[place].address
-            let file = attempts.remove(at: place).file
+            winner = attempts[index].address
+            let file = attempts.remove(at: index).file
             end()
             return file
         case EINPROGRESS, EALREADY, EINTR: return nil
         default:
             failure = error
-            close(attempts.remove(at: place).file)
+            close(attempts.remove(at: index).file)
             return nil
         }
     }

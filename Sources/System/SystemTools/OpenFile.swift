@@ -21,10 +21,10 @@ package final class OpenFile: Sendable {
 
     /// Calls `body` with all bytes, a megabyte at a time.
     package func forEachPiece(_ body: ([UInt8]) -> Void) throws(FileProblem) {
-        var place = 0
-        while case let piece = try read(from: place, count: 1 << 20), !piece.isEmpty {
+        var offset = 0
+        while case let piece = try read(from: offset, count: 1 << 20), !piece.isEmpty {
             body(piece)
-            place += piece.count
+            offset += piece.count
         }
     }
 

@@ -107,13 +107,13 @@ package struct AgeHeader {
     package init?(_ start: [UInt8]) throws(AgeProblem) {
         let first = Array("\(AgeEncryption.version)\n".utf8)
         guard start.starts(with: first.prefix(start.count)) else { throw .notEncrypted }
-        var (place, body, words): (Int, String, [Substring]?) = (first.count, "", nil)
+        var (offset, body, words): (Int, String, [Substring]?) = (first.count, "", nil)
         while true {
-            guard place < start.count, let end = start[place...].firstIndex(of: 10) else {
+            guard offset < start.count, let end = start[offset...].firstIndex(of: 10) else {
                 guard start.count < Self.longest else { throw .damaged }
                 return nil
             }
-            let line = String(decoding: start[place..<end], as: UTF8.self)
+            let line = String(decoding: start[offset..<end], as: UTF8.self)
             if let current = words {
                 // The last line of a body has fewer than 64 characters.
                 body += line
@@ -129,12 +129,12 @@ package struct AgeHeader {
                 guard line.hasPrefix("--- "), let code = [UInt8](unpaddedBase64: String(line.dropFirst(4))) else {
                     throw .damaged
                 }
-                signed = Array(start[..<(place + 3)])
+                signed = Array(start[..<(offset + 3)])
                 self.code = code
                 bytes = end + 1
                 return
             }
-            place = end + 1
+            offset = end + 1
         }
     }
 

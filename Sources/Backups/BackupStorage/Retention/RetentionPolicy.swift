@@ -74,8 +74,8 @@ package struct RetentionPolicy: Sendable {
     private mutating func keepRecent() {
         for index in verdicts.indices.suffix(retention.newest - 1) { verdicts[index].reasons.insert(.recent) }
         let times = [inventory.new.time] + inventory.backups.reversed().map(\.time)
-        for place in retention.keptByPeriods(times) where place > 0 {
-            verdicts[verdicts.count - place].reasons.insert(.period)
+        for position in retention.keptByPeriods(times) where position > 0 {
+            verdicts[verdicts.count - position].reasons.insert(.period)
         }
     }
 
@@ -85,8 +85,8 @@ package struct RetentionPolicy: Sendable {
         for index in byRevision.prefix(retention.newest - 1) { verdicts[index].reasons.insert(.highRevision) }
         // A member that was wiped has its old id. What it has lost is kept as if no backup had been taken since.
         let ahead = backups.indices.reversed().filter { backups[$0].revision > inventory.new.revision }
-        for place in retention.kept(ahead.map { backups[$0].time }) {
-            verdicts[ahead[place]].reasons.insert(.highRevision)
+        for position in retention.kept(ahead.map { backups[$0].time }) {
+            verdicts[ahead[position]].reasons.insert(.highRevision)
         }
     }
 

@@ -172,10 +172,10 @@ final class BoltFile: Sendable {
         let first = try meta(at: 0)
         var second: BoltMeta?
         // If the first page is damaged, the page size is unknown.
-        var places = first.map { [$0.pageSize] } ?? (9...16).map { 1 << $0 }
-        while second == nil, !places.isEmpty {
-            let place = places.removeFirst()
-            second = try meta(at: place).flatMap { $0.pageSize == place ? $0 : nil }
+        var positions = first.map { [$0.pageSize] } ?? (9...16).map { 1 << $0 }
+        while second == nil, !positions.isEmpty {
+            let position = positions.removeFirst()
+            second = try meta(at: position).flatMap { $0.pageSize == position ? $0 : nil }
         }
         return [first, second].compactMap(\.self).max { $0.transaction < $1.transaction }
     }

@@ -12,7 +12,7 @@ struct BoltWalk {
     }
 
     /// A page to visit, and the range of its keys.
-    private struct Place {
+    private struct Position {
         var page: UInt64
         var low: [UInt8]
         var high: [UInt8]?
@@ -29,15 +29,15 @@ struct BoltWalk {
     mutating func items(
         below root: UInt64, _ body: (BoltPage.Item) throws(SnapshotError) -> Void
     ) throws(SnapshotError) {
-        var places = [Place(page: root, low: [], high: nil)]
-        while let place = places.popLast() {
-            let page = try buffer.read(place.page, of: file)
-            try reach(place.page, page.overflow)
+        var positions = [Position(page: root, low: [], high: nil)]
+        while let position = positions.popLast() {
+            let page = try buffer.read(position.page, of: file)
+            try reach(position.page, page.overflow)
             switch page.kind {
-            case .leaf: try items(of: page, at: place, body)
-            case .branch where place.depth < Self.deepest: places += try children(of: page, at: place)
+            case .leaf: try items(of: page, at: position, body)
+            case .branch where position.depth < Self.deepest: positions += try children(of: page, at: position)
             case .branch: throw file.damage("its tree is too deep")
-            default: throw file.damage("page \(place.page) is neither a branch nor a leaf")
+            default: throw file.damage("page \(position.page) is neither a branch nor a leaf")
             }
         }
     }
@@ -58,7 +58,7 @@ struct BoltWalk {
         image.copyBytes(from: value[Self.bucketHead...])
         let page = BoltPage(UnsafeRawBufferPointer(image))
         guard page.kind == .leaf else { throw file.damage("a small bucket is not a leaf") }
-        try items(of: page, at: Place(page: 0, low: [], high: nil), body)
+        try items(of: page, at: Position(page: 0, low: [], high: nil), body)
     }
 
     /// Calls `body` with the last item of a bucket, if it has one. Only the pages on the way there are read.
@@ -94,36 +94,36 @@ struct BoltWalk {
     }
 
     private func items(
-        of page: BoltPage, at place: Place, _ body: (BoltPage.Item) throws(SnapshotError) -> Void
+        of page: BoltPage, at position: Position, _ body: (BoltPage.Item) throws(SnapshotError) -> Void
     ) throws(SnapshotError) {
         var first = true
         var last: UnsafeRawBufferPointer?
         let fault = try page.items { (item: BoltPage.Item) throws(SnapshotError) in
             // The page has checked their order: the first and the last are enough.
-            if first, !place.has(item.key) { throw misplaced(place.page) }
+            if first, !position.has(item.key) { throw misplaced(position.page) }
             first = false
             last = item.key
             try body(item)
         }
-        if let fault { throw file.damage("page \(place.page) \(fault.what)") }
-        if let last, !place.has(last) { throw misplaced(place.page) }
+        if let fault { throw file.damage("page \(position.page) \(fault.what)") }
+        if let last, !position.has(last) { throw misplaced(position.page) }
     }
 
     /// In reverse, as the next page is taken from the end.
-    private func children(of page: BoltPage, at place: Place) throws(SnapshotError) -> [Place] {
+    private func children(of page: BoltPage, at position: Position) throws(SnapshotError) -> [Position] {
         let children: [(key: [UInt8], page: UInt64)]
         do throws(BoltPage.Fault) { children = try page.children() } catch {
-            throw file.damage("page \(place.page) \(error.what)")
+            throw file.damage("page \(position.page) \(error.what)")
         }
-        var high = place.high
-        var places: [Place] = []
-        places.reserveCapacity(children.count)
+        var high = position.high
+        var positions: [Position] = []
+        positions.reserveCapacity(children.count)
         for child in children.reversed() {
-            guard child.key.withUnsafeBytes({ place.has($0) }) else { throw misplaced(place.page) }
-            places.append(Place(page: child.page, low: child.key, high: high, depth: place.depth + 1))
+            guard child.key.withUnsafeBytes({ position.has($0) }) else { throw misplaced(position.page) }
+            positions.append(Position(page: child.page, low: child.key, high: high, depth: position.depth + 1))
             high = child.key
         }
-        return places
+        return positions
     }
 
     private mutating func reach(_ page: UInt64, _ overflow: Int) throws(SnapshotError) {

@@ -165,7 +165,7 @@ struct CompressedFile {
     private func decompress(
         _ body: (ArraySlice<UInt8>) throws(SnapshotError) -> Void
     ) throws(SnapshotError) {
-        var place = 0
+        var offset = 0
         if format == .zip {
             let entry = try ZipEntry(source, self.damage)
             guard !entry.isForeign else {
@@ -173,15 +173,15 @@ struct CompressedFile {
                     .unreadable, "\(path) is a zip archive that is encrypted, or packed in an unusual way",
                     advice: "unpack it with unzip first")
             }
-            place = entry.start
-            if let size = entry.storedSize { return try copy(place..<(place + size), body) }
+            offset = entry.start
+            if let size = entry.storedSize { return try copy(offset..<(offset + size), body) }
         }
         var input = [UInt8](repeating: 0, count: 1 << 18)
         var output = [UInt8](repeating: 0, count: 1 << 20)
         var stream = DecompressedStream(format)
         var isComplete = false
         while true {
-            let count = pread(source, &input, input.count, off_t(place))
+            let count = pread(source, &input, input.count, off_t(offset))
             guard count >= 0 else {
                 throw SnapshotError(
                     .unreadable, "\(path) cannot be read: \(systemMessage(errno))", advice: "check the disk")
@@ -202,7 +202,7 @@ struct CompressedFile {
                 isComplete = step.isComplete
                 if step.written > 0 { try body(output[..<step.written]) }
             }
-            place += start
+            offset += start
         }
     }
 
@@ -210,12 +210,12 @@ struct CompressedFile {
         _ range: Range<Int>, _ body: (ArraySlice<UInt8>) throws(SnapshotError) -> Void
     ) throws(SnapshotError) {
         var buffer = [UInt8](repeating: 0, count: 1 << 20)
-        var place = range.lowerBound
-        while place < range.upperBound {
-            let count = pread(source, &buffer, min(buffer.count, range.upperBound - place), off_t(place))
+        var offset = range.lowerBound
+        while offset < range.upperBound {
+            let count = pread(source, &buffer, min(buffer.count, range.upperBound - offset), off_t(offset))
             guard count > 0 else { throw damage("its end is missing") }
             try body(buffer[..<count])
-            place += count
+            offset += count
         }
     }
 }

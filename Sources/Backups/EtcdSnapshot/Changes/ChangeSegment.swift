@@ -86,8 +86,8 @@ package struct ChangeSegment: Sendable {
     /// - Parameter time: when they arrived.
     package mutating func add(_ revision: Int64, _ changes: [Change], at time: Int64) {
         for (number, change) in changes.enumerated() {
-            var place = RevisionBytes.bytes(revision, sub: Int64(number))
-            if change.written == nil { place.append(RevisionBytes.deletion) }
+            var position = RevisionBytes.bytes(revision, sub: Int64(number))
+            if change.written == nil { position.append(RevisionBytes.deletion) }
             var item = MessageWriter()
             // etcd leaves out fields that are zero.
             if !change.key.isEmpty { item.add(1, change.key) }
@@ -100,9 +100,9 @@ package struct ChangeSegment: Sendable {
             }
             var head = ByteWriter()
             head.add32(UInt32(item.bytes.count))
-            self.changes.append(UInt8(place.count))
+            self.changes.append(UInt8(position.count))
             self.changes += head.bytes
-            self.changes += place
+            self.changes += position
             self.changes += item.bytes
         }
         count += changes.count
@@ -194,11 +194,11 @@ package struct ChangeSegment: Sendable {
             throw SnapshotError(
                 .unreadable, "\(name) was written by a newer version", advice: "use that version of etcd-playbook")
         }
-        var place = Self.magic.utf8.count
+        var position = Self.magic.utf8.count
         func number() throws(SnapshotError) -> UInt64 {
-            guard place + 8 <= content.count else { throw damage }
-            defer { place += 8 }
-            return content.withUnsafeBytes { $0.integer64(at: place) }
+            guard position + 8 <= content.count else { throw damage }
+            defer { position += 8 }
+            return content.withUnsafeBytes { $0.integer64(at: position) }
         }
         func signed() throws(SnapshotError) -> Int64 { Int64(bitPattern: try number()) }
         func pairs() throws(SnapshotError) -> [(Int64, Int64)] {
@@ -221,7 +221,7 @@ package struct ChangeSegment: Sendable {
             looks = [mark]
         }
         count = Int(clamping: try number())
-        changes = Array(content[place...])
+        changes = Array(content[position...])
         guard first > 0, isWhole, hasEachRevision else { throw damage }
     }
 
@@ -244,13 +244,13 @@ package struct ChangeSegment: Sendable {
 
     /// Whether each change has its bytes.
     private var isWhole: Bool {
-        var (place, found) = (0, 0)
-        while place < changes.count {
-            guard place + Self.headSize <= changes.count else { return false }
-            place = end(ofChangeAt: place)
+        var (position, found) = (0, 0)
+        while position < changes.count {
+            guard position + Self.headSize <= changes.count else { return false }
+            position = end(ofChangeAt: position)
             found += 1
         }
-        return place == changes.count && found == count
+        return position == changes.count && found == count
     }
 
     /// Whether it has changes of each of its revisions, in their order, and no others.
@@ -266,21 +266,21 @@ package struct ChangeSegment: Sendable {
 
     private static let headSize = 5
 
-    private func end(ofChangeAt place: Int) -> Int {
-        let size = changes.withUnsafeBytes { $0.integer32(at: place + 1) }
-        return place + Self.headSize + Int(changes[place]) + Int(size)
+    private func end(ofChangeAt position: Int) -> Int {
+        let size = changes.withUnsafeBytes { $0.integer32(at: position + 1) }
+        return position + Self.headSize + Int(changes[position]) + Int(size)
     }
 
     /// The places of the changes.
-    private var places: [Int] {
-        var places: [Int] = []
-        places.reserveCapacity(count)
-        var place = 0
-        while place < changes.count {
-            places.append(place)
-            place = end(ofChangeAt: place)
+    private var positions: [Int] {
+        var positions: [Int] = []
+        positions.reserveCapacity(count)
+        var position = 0
+        while position < changes.count {
+            positions.append(position)
+            position = end(ofChangeAt: position)
         }
-        return places
+        return positions
     }
 
     /// Calls `body` with each change and its encoded form.
@@ -288,13 +288,14 @@ package struct ChangeSegment: Sendable {
     /// - Parameter backwards: whether the newest comes first.
     func forEach(backwards: Bool = false, _ body: (StoredItem, ArraySlice<UInt8>) -> Void) {
         changes.withUnsafeBytes { all in
-            func pass(_ place: Int) {
-                let start = place + Self.headSize
+            func pass(_ position: Int) {
+                let start = position + Self.headSize
                 let item = BoltPage.Item(
-                    isBucket: false, bytes: all.part(start..<end(ofChangeAt: place)), keySize: Int(changes[place]))
-                if let stored = StoredItem(item) { body(stored, changes[place..<end(ofChangeAt: place)]) }
+                    isBucket: false, bytes: all.part(start..<end(ofChangeAt: position)), keySize: Int(changes[position])
+                )
+                if let stored = StoredItem(item) { body(stored, changes[position..<end(ofChangeAt: position)]) }
             }
-            if backwards { places.reversed().forEach(pass) } else { places.forEach(pass) }
+            if backwards { positions.reversed().forEach(pass) } else { positions.forEach(pass) }
         }
     }
 
@@ -304,9 +305,9 @@ package struct ChangeSegment: Sendable {
     ) throws(SnapshotError) {
         var segment = ChangeSegment(cluster: 0, first: 0)
         segment.changes = changes
-        for place in segment.places {
-            let (start, end) = (place + headSize, segment.end(ofChangeAt: place))
-            try Array(changes[start..<end]).asItem(keySize: Int(changes[place]), body)
+        for position in segment.positions {
+            let (start, end) = (position + headSize, segment.end(ofChangeAt: position))
+            try Array(changes[start..<end]).asItem(keySize: Int(changes[position]), body)
         }
     }
 

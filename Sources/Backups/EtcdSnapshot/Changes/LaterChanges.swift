@@ -67,8 +67,8 @@ package final class LaterChanges: Sendable {
             }
             state.growth += grown(upTo: needed)
             let bytes = kept.reversed().flatMap(\.self)
-            let place = state.parts.last?.upperBound ?? 0
-            if !bytes.isEmpty { state.parts.append(place..<(place + bytes.count)) }
+            let position = state.parts.last?.upperBound ?? 0
+            if !bytes.isEmpty { state.parts.append(position..<(position + bytes.count)) }
             return bytes
         }
         do throws(FileProblem) { try file.append(bytes) } catch { throw .noRoom(error) }
@@ -203,12 +203,12 @@ extension EtcdDatabase {
 
     private static func addDigest(to file: UnnamedFile) throws(FileProblem) {
         var hasher = SHA256Hasher()
-        var place = 0
+        var position = 0
         while true {
-            let piece = try file.read(from: place, count: 1 << 20)
+            let piece = try file.read(from: position, count: 1 << 20)
             guard !piece.isEmpty else { break }
             hasher.update(piece)
-            place += piece.count
+            position += piece.count
         }
         try file.append(hasher.finalize())
     }

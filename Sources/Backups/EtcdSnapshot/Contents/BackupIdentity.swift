@@ -118,7 +118,7 @@ package struct BackupIdentity: Sendable, Hashable {
 struct ClusterGroups {
     private var all: [(last: Int, backups: [BackupIdentity])] = []
     /// The index of each member's group.
-    private var places: [UInt64: Int] = [:]
+    private var positions: [UInt64: Int] = [:]
     private var count = 0
     /// How often a backup was moved to another group.
     private(set) var moves = 0
@@ -129,7 +129,7 @@ struct ClusterGroups {
     }
 
     mutating func add(_ backup: BackupIdentity) {
-        let known = Set(backup.members.compactMap { places[$0] })
+        let known = Set(backup.members.compactMap { positions[$0] })
         let home = known.max { all[$0].backups.count < all[$1].backups.count } ?? all.count
         if home == all.count { all.append((0, [])) }
         for other in known where other != home {
@@ -143,9 +143,9 @@ struct ClusterGroups {
         put([backup], in: home)
     }
 
-    private mutating func put(_ backups: [BackupIdentity], in place: Int) {
-        all[place].backups += backups
-        for member in backups.lazy.flatMap(\.members) { places[member] = place }
+    private mutating func put(_ backups: [BackupIdentity], in position: Int) {
+        all[position].backups += backups
+        for member in backups.lazy.flatMap(\.members) { positions[member] = position }
     }
 }
 
@@ -165,12 +165,12 @@ extension EtcdDatabase {
         let walk = BoltWalk(file)
         var copy = walk
         guard let bucket = try buckets(&copy).first(where: { $0.kind == .key }) else { return revision }
-        if let last = changes.last(in: .key), let place = last.key.withUnsafeBytes({ RevisionBytes($0) }) {
-            return max(revision, place.revision)
+        if let last = changes.last(in: .key), let position = last.key.withUnsafeBytes({ RevisionBytes($0) }) {
+            return max(revision, position.revision)
         }
         try walk.lastItem(ofBucket: bucket.value) { (item: BoltPage.Item) throws(SnapshotError) in
-            guard let place = RevisionBytes(item.key) else { throw foreignItem(in: "key") }
-            revision = max(revision, place.revision)
+            guard let position = RevisionBytes(item.key) else { throw foreignItem(in: "key") }
+            revision = max(revision, position.revision)
         }
         return revision
     }

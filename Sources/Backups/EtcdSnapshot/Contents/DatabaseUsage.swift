@@ -130,15 +130,15 @@ extension EtcdDatabase {
             let key = Array(item.key)
             if isBusy {
                 busiest.removeAll { $0.key == key }
-                let place = busiest.firstIndex { $0.version <= item.version } ?? busiest.count
+                let position = busiest.firstIndex { $0.version <= item.version } ?? busiest.count
                 let writers = KubernetesObject(Array(item.value))?.writers ?? []
-                busiest.insert(.init(key: key, version: item.version, writers: Set(writers).sorted()), at: place)
+                busiest.insert(.init(key: key, version: item.version, writers: Set(writers).sorted()), at: position)
                 if busiest.count > count { busiest.removeLast() }
             }
             guard isLarge, newest == UInt32(clamping: item.size) else { return }
             largest.removeAll { $0.key == key }
-            let place = largest.firstIndex { $0.size <= size } ?? largest.count
-            largest.insert(DatabaseUsage.LargeKey(key: key, size: size, version: item.version), at: place)
+            let position = largest.firstIndex { $0.size <= size } ?? largest.count
+            largest.insert(DatabaseUsage.LargeKey(key: key, size: size, version: item.version), at: position)
             if largest.count > count { largest.removeLast() }
         }
         return (largest, busiest)
@@ -155,7 +155,7 @@ struct PrefixTree {
     }
 
     private var nodes = [Node(sum: DatabaseUsage.Share(prefix: []))]
-    private var places: [UInt64: Int] = [:]
+    private var positions: [UInt64: Int] = [:]
 
     private static let separator = UInt8(ascii: "/")
     private static let deepest = 8
@@ -176,14 +176,14 @@ struct PrefixTree {
             hash = (hash ^ UInt64(byte)) &* 0x100_0000_01B3
             // A separator at the beginning tells nothing apart.
             guard byte == Self.separator, index > 0 else { continue }
-            if let known = places[hash] {
+            if let known = positions[hash] {
                 node = known
             } else {
                 guard nodes.count < Self.mostNodes else { return node }
                 nodes.append(Node(parent: node, sum: DatabaseUsage.Share(prefix: Array(key.part(0..<(index + 1))))))
                 nodes[node].children.append(nodes.count - 1)
                 node = nodes.count - 1
-                places[hash] = node
+                positions[hash] = node
             }
             depth += 1
             if depth == Self.deepest { return node }

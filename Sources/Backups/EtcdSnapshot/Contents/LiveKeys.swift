@@ -36,13 +36,13 @@ struct LiveKeys {
     /// The same as for the whole item.
     mutating func apply(_ item: HashedItem, _ number: UInt32) -> (number: UInt32, version: UInt32)? {
         let hash = item.hash
-        let place = place(of: hash)
-        let previous = entries[place].hash == hash ? (entries[place].number, entries[place].version) : nil
+        let slot = slot(of: hash)
+        let previous = entries[slot].hash == hash ? (entries[slot].number, entries[slot].version) : nil
         if item.isDeletion {
-            if previous != nil { remove(at: place) }
+            if previous != nil { remove(at: slot) }
             return previous
         }
-        entries[place] = Entry(hash: hash, number: number, version: item.version)
+        entries[slot] = Entry(hash: hash, number: number, version: item.version)
         guard previous == nil else { return previous }
         count += 1
         if count > entries.count / 4 * 3 { grow() }
@@ -52,23 +52,23 @@ struct LiveKeys {
     /// The number of a key; nil if it does not exist.
     func number(of key: UnsafeRawBufferPointer) -> UInt32? {
         let hash = Self.hash(key)
-        let entry = entries[place(of: hash)]
+        let entry = entries[slot(of: hash)]
         return entry.hash == hash ? entry.number : nil
     }
 
     /// The place that has this hash, or where it belongs.
-    private func place(of hash: UInt64) -> Int {
+    private func slot(of hash: UInt64) -> Int {
         let last = entries.count - 1
-        var place = Int(truncatingIfNeeded: hash) & last
-        while entries[place].hash != 0, entries[place].hash != hash { place = (place + 1) & last }
-        return place
+        var slot = Int(truncatingIfNeeded: hash) & last
+        while entries[slot].hash != 0, entries[slot].hash != hash { slot = (slot + 1) & last }
+        return slot
     }
 
     /// Closes the gap, so that the entries behind it are still found.
-    private mutating func remove(at place: Int) {
+    private mutating func remove(at slot: Int) {
         let last = entries.count - 1
-        var free = place
-        var next = (place + 1) & last
+        var free = slot
+        var next = (slot + 1) & last
         while entries[next].hash != 0 {
             let named = Int(truncatingIfNeeded: entries[next].hash) & last
             if (next - named) & last >= (next - free) & last {
@@ -84,7 +84,7 @@ struct LiveKeys {
     private mutating func grow() {
         let old = entries
         entries = [Entry](repeating: Entry(), count: 2 * old.count)
-        for entry in old where entry.hash != 0 { entries[place(of: entry.hash)] = entry }
+        for entry in old where entry.hash != 0 { entries[slot(of: entry.hash)] = entry }
     }
 
     /// The hash of a key, which differs from process to process.

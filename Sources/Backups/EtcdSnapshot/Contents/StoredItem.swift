@@ -18,10 +18,10 @@ package struct StoredItem {
 
     /// Nil if it is not what etcd writes.
     init?(_ item: BoltPage.Item) {
-        guard let place = RevisionBytes(item.key) else { return nil }
-        revision = place.revision
-        subRevision = place.subRevision
-        isDeletion = place.isDeletion
+        guard let position = RevisionBytes(item.key) else { return nil }
+        revision = position.revision
+        subRevision = position.subRevision
+        isDeletion = position.isDeletion
         size = item.bytes.count
         key = UnsafeRawBufferPointer(start: nil, count: 0)
         var fields = MessageFields(item.value)

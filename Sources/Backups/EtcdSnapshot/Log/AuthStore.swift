@@ -135,11 +135,11 @@ struct AuthStore {
     ) -> [LogRequest.Permission] {
         var permissions = permissions
         let first = permission.keys.first
-        let place = permissions.firstIndex { !$0.keys.first.lexicographicallyPrecedes(first) } ?? permissions.count
-        if place < permissions.count, permissions[place].keys == permission.keys {
-            permissions[place] = permission
+        let position = permissions.firstIndex { !$0.keys.first.lexicographicallyPrecedes(first) } ?? permissions.count
+        if position < permissions.count, permissions[position].keys == permission.keys {
+            permissions[position] = permission
         } else {
-            let end = permissions[place...].firstIndex { $0.keys.first != first } ?? permissions.count
+            let end = permissions[position...].firstIndex { $0.keys.first != first } ?? permissions.count
             permissions.insert(permission, at: end)
         }
         return permissions

@@ -33,6 +33,6 @@ package struct LogOwner: Sendable, Equatable {
         guard isFolder(folder), let log = try RaftLog(folder: folder, after: .max) else { return nil }
         self.init(member: log.member, cluster: log.cluster, isEmpty: log.isEmpty && log.end == .complete)
         committed = log.committed
-        if case .damaged(let file, let place) = log.end { damage = "\(file) is corrupt at byte \(place)" }
+        if case .damaged(let file, let offset) = log.end { damage = "\(file) is corrupt at byte \(offset)" }
     }
 }

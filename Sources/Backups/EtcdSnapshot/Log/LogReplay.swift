@@ -218,9 +218,9 @@ struct LogReplay {
     }
 
     private mutating func add(_ item: [UInt8], isDeletion: Bool) {
-        var place = RevisionBytes.bytes(revision + 1).dropLast(8) + UInt64(subRevision).bigEndianBytes
-        if isDeletion { place.append(UInt8(ascii: "t")) }
-        changes.set(Array(place), item, in: .key)
+        var position = RevisionBytes.bytes(revision + 1).dropLast(8) + UInt64(subRevision).bigEndianBytes
+        if isDeletion { position.append(UInt8(ascii: "t")) }
+        changes.set(Array(position), item, in: .key)
         subRevision += 1
     }
 }

@@ -22,10 +22,10 @@ package enum MemberHistory {
 
         /// A member's database without the requests that are only in its log.
         package init(path: String) throws(SnapshotError) {
-            let place = try DatabasePlace(path)
-            let opened = EtcdDatabase(try BoltFile(place.database))
+            let location = try DatabasePlace(path)
+            let opened = EtcdDatabase(try BoltFile(location.database))
             let summary = try opened.summarize()
-            log = place.log
+            log = location.log
             database = opened
             count = summary.keys
             // A cluster without any change is at revision 1.

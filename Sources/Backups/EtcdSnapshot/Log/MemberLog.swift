@@ -65,9 +65,9 @@ package struct MemberLog: Sendable, Hashable {
             notes.append(
                 "The write-ahead log continues after a snapshot from the leader that this database does not have, so "
                     + "the newer writes are missing.")
-        case .damaged(let file, let place):
+        case .damaged(let file, let offset):
             let sentence =
-                "The write-ahead log file \(file) is corrupt at byte \(place), and the writes after that position are "
+                "The write-ahead log file \(file) is corrupt at byte \(offset), and the writes after that position are "
                 + "missing unless the database has them."
             damage = sentence
             notes.insert(sentence, at: 0)

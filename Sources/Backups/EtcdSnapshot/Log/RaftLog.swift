@@ -21,7 +21,7 @@ struct RaftLog {
         /// At a snapshot from the leader, which is newer than the entries before it.
         case snapshot
         /// At a place in a file that is not as etcd wrote it.
-        case damaged(file: String, place: Int)
+        case damaged(file: String, offset: Int)
     }
 
     /// The id of the cluster.
@@ -65,22 +65,22 @@ struct RaftLog {
         // Each file begins with the metadata, so the earlier ones are not needed.
         let first = files.lastIndex { $0.firstIndex <= start.addingReportingOverflow(1).partialValue } ?? 0
         previous.index = max(files[first].firstIndex, 1) - 1
-        var earlier: (file: String, place: Int)?
+        var earlier: (file: String, offset: Int)?
         for name in files[(start == .max ? 0 : first)...] {
             let file = try RaftLogFile("\(folder)/\(name.name)")
             let expected = checksum
             guard let head = try readHead(of: file) else {
-                end = .damaged(file: file.path, place: 0)
+                end = .damaged(file: file.path, offset: 0)
                 return
             }
             if let earlier, head.checksum != expected {
-                end = .damaged(file: earlier.file, place: earlier.place)
+                end = .damaged(file: earlier.file, offset: earlier.offset)
                 return
             }
-            let place = try readRecords(of: file, from: head.next)
-            if !endsEarly { end = try judgeEnd(of: file, at: place, isLast: name.name == files.last?.name) }
+            let offset = try readRecords(of: file, from: head.next)
+            if !endsEarly { end = try judgeEnd(of: file, at: offset, isLast: name.name == files.last?.name) }
             if endsEarly || start == .max { return }
-            earlier = (file.path, place)
+            earlier = (file.path, offset)
         }
     }
 
@@ -104,23 +104,23 @@ struct RaftLog {
 
     /// Returns the place after the last good record.
     private mutating func readRecords(of file: RaftLogFile, from first: Int) throws(SnapshotError) -> Int {
-        var place = first
-        while !endsEarly, let frame = try file.frame(at: place) {
+        var offset = first
+        while !endsEarly, let frame = try file.frame(at: offset) {
             guard let fits = frame.bytes.withUnsafeBytes({ bytes in verify(bytes).map { take($0) } }) else { break }
-            if !fits { end = .damaged(file: file.path, place: place) }
-            place = frame.next
+            if !fits { end = .damaged(file: file.path, offset: offset) }
+            offset = frame.next
         }
-        return place
+        return offset
     }
 
-    private mutating func judgeEnd(of file: RaftLogFile, at place: Int, isLast: Bool) throws(SnapshotError) -> End {
-        let damaged = End.damaged(file: file.path, place: place)
+    private mutating func judgeEnd(of file: RaftLogFile, at offset: Int, isLast: Bool) throws(SnapshotError) -> End {
+        let damaged = End.damaged(file: file.path, offset: offset)
         // etcd completes a file before it begins the next one, whose checksum tells whether records are missing.
-        guard isLast else { return try file.isUnused(at: place) ? .complete : damaged }
-        let rest = try file.rest(from: place)
-        guard rest != .nothing else { return try wasTruncated(file, at: place) ? damaged : .complete }
+        guard isLast else { return try file.isUnused(at: offset) ? .complete : damaged }
+        let rest = try file.rest(from: offset)
+        guard rest != .nothing else { return try wasTruncated(file, at: offset) ? damaged : .complete }
         // A member that still runs may have written all that in the meantime.
-        if let frame = try file.frame(at: place), frame.bytes.withUnsafeBytes({ verify($0) != nil }) {
+        if let frame = try file.frame(at: offset), frame.bytes.withUnsafeBytes({ verify($0) != nil }) {
             return .complete
         }
         return rest == .tornWrite ? .torn : damaged
@@ -130,10 +130,10 @@ struct RaftLog {
     ///
     /// At its start, etcd takes a corrupt length for a torn write. It keeps a copy of the file, and truncates the file
     /// there. The copy stays forever, so it proves nothing once the log has caught up.
-    private func wasTruncated(_ file: RaftLogFile, at place: Int) throws(SnapshotError) -> Bool {
+    private func wasTruncated(_ file: RaftLogFile, at offset: Int) throws(SnapshotError) -> Bool {
         let copy = file.path + ".broken"
         guard start != .max, max(previous.index, snapshot) < start, isRegularFile(copy) else { return false }
-        return try RaftLogFile(copy).rest(from: place) == .laterRecords
+        return try RaftLogFile(copy).rest(from: offset) == .laterRecords
     }
 
     // MARK: Records

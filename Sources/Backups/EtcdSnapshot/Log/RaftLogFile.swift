@@ -60,24 +60,24 @@ final class RaftLogFile {
     deinit { close(descriptor) }
 
     /// The bytes of the record at a place, and the place of the next one; nil if there is no possible length.
-    func frame(at place: Int) throws(SnapshotError) -> (bytes: [UInt8], next: Int)? {
-        let head = try read(8, at: place)
+    func frame(at position: Int) throws(SnapshotError) -> (bytes: [UInt8], next: Int)? {
+        let head = try read(8, at: position)
         guard head.count == 8 else { return nil }
         let word = UInt64(littleEndian: head.withUnsafeBytes { $0.loadUnaligned(as: UInt64.self) })
         let length = Int(word & 0xFF_FFFF_FFFF_FFFF)
-        let next = place + 8 + length + (word >> 63 == 1 ? Int(word >> 56 & 7) : 0)
+        let next = position + 8 + length + (word >> 63 == 1 ? Int(word >> 56 & 7) : 0)
         // A length of 0 is the space that etcd reserved. A damaged one can name more bytes than the file has.
         guard length > 0, next <= size else { return nil }
-        return (try read(length, at: place + 8), next)
+        return (try read(length, at: position + 8), next)
     }
 
     /// Whether the file ends at this place, or has a length of 0 there.
-    func isUnused(at place: Int) throws(SnapshotError) -> Bool { Self.isZero(try read(8, at: place)) }
+    func isUnused(at position: Int) throws(SnapshotError) -> Bool { Self.isZero(try read(8, at: position)) }
 
-    private func read(_ count: Int, at place: Int) throws(SnapshotError) -> [UInt8] {
+    private func read(_ count: Int, at position: Int) throws(SnapshotError) -> [UInt8] {
         var found = 0
         let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, length in
-            found = pread(descriptor, buffer.baseAddress, count, off_t(place))
+            found = pread(descriptor, buffer.baseAddress, count, off_t(position))
             length = max(found, 0)
         }
         guard found >= 0 else { throw SnapshotError(.unreadable, "\(path) cannot be read", advice: "check the disk") }
@@ -99,25 +99,25 @@ final class RaftLogFile {
     /// A power failure can leave any sectors of the last write empty, so records after an empty sector prove no damage
     /// yet. But a write has entries and then a hard state, and etcd waits for the disk before it writes more.
     func rest(from start: Int) throws(SnapshotError) -> Rest {
-        var (place, zeros, hasEmptySector) = (start, 0, false)
+        var (position, zeros, hasEmptySector) = (start, 0, false)
         var kinds: [LogRecord.Kind] = []
-        while place < size {
-            let bytes = try read(Self.sector - place % Self.sector, at: place)
-            let end = place + Self.sector - place % Self.sector
+        while position < size {
+            let bytes = try read(Self.sector - position % Self.sector, at: position)
+            let end = position + Self.sector - position % Self.sector
             guard !Self.isZero(bytes) else {
-                zeros = zeros + end - place
+                zeros = zeros + end - position
                 hasEmptySector = true
-                place = zeros < Self.manyZeros ? end : end + Self.manyZeros
+                position = zeros < Self.manyZeros ? end : end + Self.manyZeros
                 continue
             }
             zeros = 0
-            guard let record = try firstRecord(in: bytes, at: place, after: start) else {
-                place = end
+            guard let record = try firstRecord(in: bytes, at: position, after: start) else {
+                position = end
                 continue
             }
             guard hasEmptySector, kinds.suffix(2) != [.entry, .state] else { return .laterRecords }
             kinds.append(record.kind)
-            place = record.next
+            position = record.next
         }
         guard kinds.isEmpty, try isUnused(at: start) else { return .tornWrite }
         return .nothing
@@ -125,14 +125,15 @@ final class RaftLogFile {
 
     /// The first record that begins in these bytes, judged by its form. Its checksum depends on the lost ones.
     private func firstRecord(
-        in bytes: [UInt8], at place: Int, after start: Int
+        in bytes: [UInt8], at position: Int, after start: Int
     ) throws(SnapshotError) -> (kind: LogRecord.Kind, next: Int)? {
-        for offset in stride(from: -place & 7, to: bytes.count - 7, by: 8) where place + offset > start {
+        for offset in stride(from: -position & 7, to: bytes.count - 7, by: 8) where position + offset > start {
             // The last byte of a length tells the padding, and no record has 4 GiB.
             let padding = -Int(bytes[offset]) & 7
             guard bytes[offset + 7] == (padding == 0 ? 0 : 0x80 | padding),
                 bytes[offset + 4] | bytes[offset + 5] | bytes[offset + 6] == 0,
-                try read(1, at: place + offset + 8) == [Self.tagOfKind], let frame = try frame(at: place + offset),
+                try read(1, at: position + offset + 8) == [Self.tagOfKind],
+                let frame = try frame(at: position + offset),
                 let kind = frame.bytes.withUnsafeBytes({ LogRecord($0)?.kind })
             else { continue }
             return (kind, frame.next)

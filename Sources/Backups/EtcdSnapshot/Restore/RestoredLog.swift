@@ -29,7 +29,9 @@ struct RestoredLog {
             message.add(1, 0)
             message.add(2, 0)
         }
-        for (place, member) in cluster.identified.enumerated() { file.add(.entry) { add(member, place, to: &$0) } }
+        for (position, member) in cluster.identified.enumerated() {
+            file.add(.entry) { add(member, position, to: &$0) }
+        }
         file.add(.state) { message in
             message.add(1, Self.term)
             message.add(2, cluster.identified[0].id)
@@ -44,7 +46,7 @@ struct RestoredLog {
     }
 
     /// An entry that adds a member.
-    private func add(_ member: DatabaseMember, _ place: Int, to message: inout MessageWriter) {
+    private func add(_ member: DatabaseMember, _ position: Int, to message: inout MessageWriter) {
         var change = MessageWriter()
         change.add(1, 0)
         change.add(2, 0)
@@ -52,7 +54,7 @@ struct RestoredLog {
         change.add(4, Array(MemberText.json(member).utf8))
         message.add(1, 1)
         message.add(2, Self.term)
-        message.add(3, UInt64(place + 1))
+        message.add(3, UInt64(position + 1))
         message.add(4, change.bytes)
     }
 }

@@ -7,7 +7,7 @@ import SystemTools
 /// compaction, so keys can come back that were deleted.
 struct Salvage {
     /// A change of a key, and where it is.
-    private struct Place {
+    private struct Position {
         var revision: Int64
         var subRevision: Int64
         var isDeletion: Bool
@@ -31,7 +31,7 @@ struct Salvage {
     private let file: BoltFile
     private let buffer = PageBuffer()
     private var reached: NumberSet
-    private var places: [Place] = []
+    private var positions: [Position] = []
     private var gaps: [Gap] = []
     /// The items of the other buckets.
     private var others = DatabaseChanges()
@@ -42,7 +42,7 @@ struct Salvage {
     static func copy(_ file: BoltFile) throws(SnapshotError) -> (file: BoltFile, lost: [String]) {
         var salvage = Salvage(file: file, reached: NumberSet(count: file.meta.pageCount))
         let lost = salvage.read()
-        guard !salvage.places.isEmpty || !salvage.others[.key].isEmpty else {
+        guard !salvage.positions.isEmpty || !salvage.others[.key].isEmpty else {
             throw SnapshotError(
                 .damaged, "\(file.path) contains no readable keys", advice: "use another snapshot")
         }
@@ -138,8 +138,8 @@ struct Salvage {
                 let meta = buckets.first(where: { $0.kind == .meta }).flatMap(items(ofSmall:)),
                 let index = meta[Array("consistent_index".utf8)] ?? nil, index.count == 8
             else { continue }
-            let place = index.withUnsafeBytes { $0.bigInteger64(at: 0) }
-            if newest.map({ $0.index <= place }) ?? true { newest = (number, place) }
+            let position = index.withUnsafeBytes { $0.bigInteger64(at: 0) }
+            if newest.map({ $0.index <= position }) ?? true { newest = (number, position) }
         }
         return newest?.page
     }
@@ -155,17 +155,17 @@ struct Salvage {
     }
 
     private mutating func visitKeys(_ root: UInt64) -> [Gap] {
-        var new: [Place] = []
+        var new: [Position] = []
         let gaps = visit(root) { item, page, index in
-            if let place = Self.place(item, page, index) { new.append(place) }
+            if let position = Self.position(item, page, index) { new.append(position) }
         }
-        places += new
+        positions += new
         return gaps
     }
 
-    private static func place(_ item: BoltPage.Item, _ page: UInt64, _ index: Int) -> Place? {
+    private static func position(_ item: BoltPage.Item, _ page: UInt64, _ index: Int) -> Position? {
         guard let key = RevisionBytes(item.key), StoredItem(item) != nil else { return nil }
-        return Place(
+        return Position(
             revision: key.revision, subRevision: key.subRevision, isDeletion: key.isDeletion, page: page, index: index)
     }
 
@@ -210,8 +210,8 @@ struct Salvage {
             }
             var index = 0
             _ = page.items { item in
-                if gaps.contains(where: { $0.has(item.key) }), let place = Self.place(item, number, index) {
-                    places.append(place)
+                if gaps.contains(where: { $0.has(item.key) }), let position = Self.position(item, number, index) {
+                    positions.append(position)
                 }
                 index += 1
             }
@@ -222,7 +222,7 @@ struct Salvage {
 
     /// Returns which changes are missing.
     private mutating func write(to path: String) throws(SnapshotError) -> [String] {
-        places.sort { $0.order < $1.order }
+        positions.sort { $0.order < $1.order }
         others.sort()
         let output = try PageFile(path: path, pageSize: file.meta.pageSize)
         var root = TreeWriter(output)
@@ -273,20 +273,22 @@ struct Salvage {
             if let key, let next = small.last, key.elementsEqual(next.key) { small.removeLast() }
         }
         var next = 0
-        while next < places.count {
+        while next < positions.count {
             // Changes that follow each other are mostly in the same page.
-            let number = places[next].page
+            let number = positions[next].page
             var index = 0
             let page = try buffer.read(number, of: file)
             var failure: SnapshotError?
             _ = page.items { item in
-                if failure == nil, next < places.count, places[next].page == number, places[next].index == index {
+                if failure == nil, next < positions.count, positions[next].page == number,
+                    positions[next].index == index
+                {
                     do throws(SnapshotError) {
                         try addSmall(before: item.key)
                         try add(item)
                     } catch { failure = error }
-                    let order = places[next].order
-                    while next < places.count, places[next].order == order { next += 1 }
+                    let order = positions[next].order
+                    while next < positions.count, positions[next].order == order { next += 1 }
                 }
                 index += 1
             }

@@ -65,19 +65,19 @@ package struct EndpointPool: Sendable {
     ) -> (endpoint: EtcdEndpoint, isLastResort: Bool)? {
         guard !entries.isEmpty else { return nil }
         let first = policy == .sticky ? position : position + 1
-        var best: (place: Int, rank: Rank)?
+        var best: (index: Int, rank: Rank)?
         for step in entries.indices {
-            let place = (first + step) % entries.count
-            let rank = rank(entries[place], wish, now)
-            if best.map({ rank < $0.rank }) ?? true { best = (place, rank) }
+            let index = (first + step) % entries.count
+            let rank = rank(entries[index], wish, now)
+            if best.map({ rank < $0.rank }) ?? true { best = (index, rank) }
             if rank == .good { break }
         }
         guard let best else { return nil }
         // An open circuit moves all sticky calls; the requirements of a single call do not.
         let isUnusable = entries[position].circuit.closedUntil(now: now) != nil || !entries[position].isServing
-        if policy == .roundRobin || isUnusable || best.rank.isReserve { position = best.place }
-        if let breaking, best.rank.closedUntil == nil { entries[best.place].circuit.begin(breaking, now: now) }
-        return (entries[best.place].endpoint, best.rank.closedUntil != nil)
+        if policy == .roundRobin || isUnusable || best.rank.isReserve { position = best.index }
+        if let breaking, best.rank.closedUntil == nil { entries[best.index].circuit.begin(breaking, now: now) }
+        return (entries[best.index].endpoint, best.rank.closedUntil != nil)
     }
 
     /// The reasons against an endpoint for a call; lower is better.
@@ -117,9 +117,9 @@ package struct EndpointPool: Sendable {
 
     /// Makes the next call use an endpoint that has just responded.
     mutating func prefer(_ endpoint: EtcdEndpoint) {
-        guard let place = entries.firstIndex(where: { $0.endpoint == endpoint }) else { return }
-        entries[place].circuit.succeed()
-        position = policy == .sticky ? place : (place + entries.count - 1) % entries.count
+        guard let index = entries.firstIndex(where: { $0.endpoint == endpoint }) else { return }
+        entries[index].circuit.succeed()
+        position = policy == .sticky ? index : (index + entries.count - 1) % entries.count
     }
 
     /// The endpoint has responded.
@@ -145,8 +145,8 @@ package struct EndpointPool: Sendable {
     package static let learnerHolds = Duration.seconds(10)
 
     private mutating func update(_ endpoint: EtcdEndpoint, _ change: (inout Entry) -> Void) {
-        guard let place = entries.firstIndex(where: { $0.endpoint == endpoint }) else { return }
-        change(&entries[place])
+        guard let index = entries.firstIndex(where: { $0.endpoint == endpoint }) else { return }
+        change(&entries[index])
     }
 
     /// The state of each endpoint.

@@ -113,14 +113,14 @@ public func ~= (pattern: CancellationError, error: any Error) -> Bool {
 extension EtcdError: CustomStringConvertible {
     /// What went wrong, where, and what to do next.
     public var description: String {
-        var parts = [place.map { "\($0): \(message)" } ?? message]
+        var parts = [location.map { "\($0): \(message)" } ?? message]
         if outcome == .unknown && !changesNothing { parts.append(unknownOutcome) }
         if let advice { parts.append(advice) }
         return parts.joined(separator: "; ")
     }
 
     /// The call and its endpoints.
-    private var place: String? {
+    private var location: String? {
         let servers = endpoints.count > 1 ? endpoints : endpoint.map { [$0] } ?? endpoints
         let list = servers.map(\.description).joined(separator: ", ")
         return switch (method, list.isEmpty) {

@@ -206,7 +206,7 @@ private struct KeyDensity {
     /// The bytes that occur, in their order.
     private var alphabet: [UInt8] = []
     /// The place of the first digit in a key.
-    private var place = 0
+    private var position = 0
     /// From one key to the next.
     private var distance = 0.0
 
@@ -227,7 +227,7 @@ private struct KeyDensity {
     mutating func measure(_ pairs: [KeyValue]) {
         guard let first = pairs.first?.key, let last = pairs.last?.key else { return }
         // Two digits more, for the keys that follow.
-        place = max(0, zip(first, last).prefix { $0 == $1 }.count - 2)
+        position = max(0, zip(first, last).prefix { $0 == $1 }.count - 2)
         distance = Double(number(of: last) - number(of: first)) / Double(pairs.count)
     }
 
@@ -240,11 +240,11 @@ private struct KeyDensity {
     func key(after key: [UInt8], _ count: Double) -> [UInt8] {
         var density = self
         var distance = self.distance * count
-        while distance >= Double(base.power(Self.digits - 2)), density.place > 0 {
-            density.place -= 1
+        while distance >= Double(base.power(Self.digits - 2)), density.position > 0 {
+            density.position -= 1
             distance /= Double(base)
         }
-        let prefix = Array(key.prefix(density.place))
+        let prefix = Array(key.prefix(density.position))
         let sum = Double(density.number(of: key)) + max(1, distance)
         guard sum < Double(base.power(Self.digits)) else { return KeyRange.end(ofPrefix: prefix) }
         var rest = density.number(of: key) + UInt64(max(1, distance))
@@ -258,7 +258,7 @@ private struct KeyDensity {
     }
 
     private func number(of key: [UInt8]) -> UInt64 {
-        (place..<place + Self.digits).reduce(0) { number, index in
+        (position..<position + Self.digits).reduce(0) { number, index in
             let digit = index < key.count ? alphabet.count { $0 <= key[index] } : 0
             return number * base + UInt64(digit)
         }

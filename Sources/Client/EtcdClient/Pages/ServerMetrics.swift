@@ -19,13 +19,13 @@ public struct ServerMetrics: Sendable, Hashable {
         return text.withUTF8 { page in
             guard let start = page.baseAddress, !wanted.isEmpty else { return [] }
             var samples: [MetricSample] = []
-            var place = 0
-            while place < page.count {
-                let line = start + place
-                let rest = page.count - place
+            var offset = 0
+            while offset < page.count {
+                let line = start + offset
+                let rest = page.count - offset
                 let end = memchr(line, 10, rest).map { UnsafeRawPointer(line).distance(to: UnsafeRawPointer($0)) }
                 let length = end ?? rest
-                place += length + 1
+                offset += length + 1
                 guard length > wanted.count, memcmp(line, wanted, wanted.count) == 0 else { continue }
                 let words = String(decoding: UnsafeBufferPointer(start: line, count: length), as: UTF8.self)
                 if let sample = MetricSample(words[...]), sample.name == name { samples.append(sample) }

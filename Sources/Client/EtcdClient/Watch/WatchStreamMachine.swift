@@ -14,7 +14,7 @@ package struct WatchStreamMachine: SharedStreamMachine {
     private struct Watch {
         var request: WatchRequest
         var state: WatchState
-        var place = Place.nowhere
+        var stage = Stage.nowhere
         var isHeld = false
         /// Whether its reader is slow during a response in parts.
         var isBehind = false
@@ -29,7 +29,7 @@ package struct WatchStreamMachine: SharedStreamMachine {
         var endBy: ContinuousClock.Instant?
     }
 
-    private enum Place {
+    private enum Stage {
         case nowhere
         /// Sent, but without a response yet.
         case creating
@@ -67,7 +67,7 @@ package struct WatchStreamMachine: SharedStreamMachine {
     package var readableKey: [UInt8] { watches.values.first?.request.range.key ?? [0] }
 
     package var onlyWatch: WatchRequest? {
-        guard watches.count == 1, var watch = watches.first?.value, case .open = watch.place, !watch.state.isAmidAnswer
+        guard watches.count == 1, var watch = watches.first?.value, case .open = watch.stage, !watch.state.isAmidAnswer
         else { return nil }
         watch.request.startRevision = watch.state.next
         return watch.request
@@ -111,15 +111,15 @@ package struct WatchStreamMachine: SharedStreamMachine {
         watches[subscriber]?.isBehind = false
         guard let watch = watches[subscriber], watch.isHeld else { return }
         watches[subscriber]?.isHeld = false
-        if case .nowhere = watch.place { toCreate.append(subscriber) }
+        if case .nowhere = watch.stage { toCreate.append(subscriber) }
     }
 
     /// Cancels a watch on the server; one without a response is cancelled after it.
     private mutating func withdraw(_ subscriber: Int) {
-        guard case .open(let id)? = watches[subscriber]?.place else { return }
+        guard case .open(let id)? = watches[subscriber]?.stage else { return }
         numbers[id] = nil
         commands.append(.cancel(id: id))
-        watches[subscriber]?.place = .nowhere
+        watches[subscriber]?.stage = .nowhere
         watches[subscriber]?.state.open()
     }
 
@@ -156,7 +156,7 @@ package struct WatchStreamMachine: SharedStreamMachine {
         answered = 0
         commands = []
         for number in watches.keys {
-            watches[number]?.place = .nowhere
+            watches[number]?.stage = .nowhere
             watches[number]?.state.open()
             if watches[number]?.isBehind == true { hold(number) }
         }
@@ -178,10 +178,10 @@ package struct WatchStreamMachine: SharedStreamMachine {
         step.commands = commands
         commands = []
         for number in toCreate {
-            guard let watch = watches[number], !watch.isHeld, case .nowhere = watch.place else { continue }
+            guard let watch = watches[number], !watch.isHeld, case .nowhere = watch.stage else { continue }
             step.commands.append(.create(watch.request, revision: watch.state.start, inParts: watch.wantsParts))
             if !watch.wantsParts { hasAskedForWhole = true }
-            watches[number]?.place = .creating
+            watches[number]?.stage = .creating
             watches[number]?.doubtsProgressUpTo = progress.unanswered > 0 ? .max : 0
             watches[number]?.doubtfulNotifications = progress.unanswered
             created.append(number)
@@ -231,16 +231,16 @@ package struct WatchStreamMachine: SharedStreamMachine {
             answered = 0
         }
         guard !message.isCancelled else {
-            watches[number]?.place = .nowhere
+            watches[number]?.stage = .nowhere
             return watches[number] == nil ? [] : refuse(number, message.end)
         }
         guard let watch = watches[number], !watch.isHeld else {
-            watches[number]?.place = .nowhere
+            watches[number]?.stage = .nowhere
             commands.append(.cancel(id: message.watchID))
             return []
         }
         numbers[message.watchID] = number
-        watches[number]?.place = .open(id: message.watchID)
+        watches[number]?.stage = .open(id: message.watchID)
         watches[number]?.wasCreated = true
         watches[number]?.doubtsProgressUpTo = min(watch.doubtsProgressUpTo, message.header.revision)
         progress.member = message.header.memberID

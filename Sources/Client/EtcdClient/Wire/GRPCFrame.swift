@@ -72,8 +72,8 @@ private struct FramedBytes: SwiftProtobufContiguousBytes {
 
     /// The frame, uncompressed.
     consuming func finished(length: UInt32) -> [UInt8] {
-        for place in 1..<GRPCFrame.prefixLength {
-            bytes[place] = UInt8(truncatingIfNeeded: length >> (8 * UInt32(GRPCFrame.prefixLength - 1 - place)))
+        for position in 1..<GRPCFrame.prefixLength {
+            bytes[position] = UInt8(truncatingIfNeeded: length >> (8 * UInt32(GRPCFrame.prefixLength - 1 - position)))
         }
         return bytes
     }

@@ -39,14 +39,15 @@ struct Bytes {
         let (wanted, size) = (text.utf8Start, text.utf8CodeUnitCount)
         // JSON is full of quotes, so the search jumps to the byte after one.
         let anchor = size > 1 && wanted[0] == 0x22 ? 1 : 0
-        var place = 0
-        while place + size <= count {
-            guard let found = memchr(start + place + anchor, Int32(wanted[anchor]), count - size - place + 1) else {
+        var position = 0
+        while position + size <= count {
+            guard let found = memchr(start + position + anchor, Int32(wanted[anchor]), count - size - position + 1)
+            else {
                 return nil
             }
-            place = UnsafeRawPointer(found) - UnsafeRawPointer(start) - anchor
-            if memcmp(start + place, wanted, size) == 0 { return place }
-            place += 1
+            position = UnsafeRawPointer(found) - UnsafeRawPointer(start) - anchor
+            if memcmp(start + position, wanted, size) == 0 { return position }
+            position += 1
         }
         return nil
     }
@@ -115,12 +116,12 @@ struct Bytes {
 
     /// The number that exactly so many digits at an index make.
     func digits(_ length: Int, at index: Int) -> Int? {
-        var (number, place) = (0, index)
-        while place < index + length {
-            let digit = self[place] &- 0x30
+        var (number, position) = (0, index)
+        while position < index + length {
+            let digit = self[position] &- 0x30
             guard digit < 10 else { return nil }
             number = number * 10 + Int(digit)
-            place = place + 1
+            position = position + 1
         }
         return number
     }

@@ -14,7 +14,7 @@ package struct MemberLog: Sendable {
     /// The numbers of its logs.
     private(set) var files: Set<Int>
     /// Its hosts or pods; without them, its files, whatever a rotation has added to their names.
-    private var places: Set<String>
+    private var locations: Set<String>
     private var unsortedRuns: [Run] = []
 
     /// Of longer logs, only the latest ones are kept.
@@ -27,7 +27,7 @@ package struct MemberLog: Sendable {
             prefix.isEmpty
             ? file.replacing(/(-\d{4}-[\dT.-]+)?\.log[\d.-]*(gz|zst)?$|\.\d+(\.gz|\.zst)?$/, with: "") : ""
         // The kubelet numbers the files in the directory of a container.
-        places = [prefix.isEmpty ? stem.replacing(/\/etcd\/\d+$/, with: "") : prefix]
+        locations = [prefix.isEmpty ? stem.replacing(/\/etcd\/\d+$/, with: "") : prefix]
         label =
             prefix.isEmpty
             ? "the member in \(file.split(separator: "/").last ?? "")"
@@ -54,7 +54,7 @@ package struct MemberLog: Sendable {
     func isSame(as other: MemberLog) -> Bool {
         guard ids.isDisjoint(with: other.ids) else { return true }
         guard ownName == other.ownName, ownName != nil || isAnonymous && other.isAnonymous else { return false }
-        return ownName ?? "default" != "default" || !places.isDisjoint(with: other.places)
+        return ownName ?? "default" != "default" || !locations.isDisjoint(with: other.locations)
     }
 
     /// Joins the parts of each member. A part without a name or an ID belongs to the only member of its place.
@@ -62,7 +62,9 @@ package struct MemberLog: Sendable {
         var members = parts
         for index in members.indices.reversed() {
             let (part, others) = (members[index], members.indices.filter { $0 != index })
-            let near = others.filter { !members[$0].places.isDisjoint(with: part.places) && !members[$0].isAnonymous }
+            let near = others.filter {
+                !members[$0].locations.isDisjoint(with: part.locations) && !members[$0].isAnonymous
+            }
             let fitting = near.filter { members[$0].ids.isEmpty || part.ids.isEmpty }
                 .filter { members[$0].ownName == nil || part.ownName == nil }
             guard
@@ -90,7 +92,7 @@ package struct MemberLog: Sendable {
 
     mutating func add(_ part: MemberLog) {
         if ids.count < 100 { ids.formUnion(part.ids) }
-        if places.count < 100 { places.formUnion(part.places) }
+        if locations.count < 100 { locations.formUnion(part.locations) }
         files.formUnion(part.files)
         ownName = part.ownName ?? ownName
         episodes.add(part.episodes)

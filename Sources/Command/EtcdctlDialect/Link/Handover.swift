@@ -174,7 +174,7 @@ package struct Handover: Sendable {
     private var staysUnasked: Bool {
         if deletesEmptyKey { return true }
         if readsSnapshot { return isOwn || command?.line.printsFormat == true }
-        let namesCluster = typed.flags.contains(where: Self.places.contains)
+        let namesCluster = typed.flags.contains(where: Self.clusterFlags.contains)
         return isOwn && (command == nil || namesCluster || spelling?.name == "version")
     }
 
@@ -196,7 +196,9 @@ package struct Handover: Sendable {
     /// etcdctl rejects a flag beside its variable. In the tool, the flag has always won.
     private var shadowedVariables: [String] { typed.flags.map(HostEnvironment.variable) }
 
-    private static let places: Set = ["endpoints", "discovery-srv", "context", "statefulset", "cluster", "forward"]
+    private static let clusterFlags: Set = [
+        "endpoints", "discovery-srv", "context", "statefulset", "cluster", "forward",
+    ]
 
     private static let newerFlags: Set = [
         "min-mod-rev", "max-mod-rev", "min-create-rev", "max-create-rev", "range", "max-request-bytes",

@@ -188,9 +188,9 @@ private let loginOverridden = "--user overrides the credentials in the playbook"
 private let authorityOverridden = "--cacert overrides trusted-ca-file in the playbook"
 
 extension StepFailure {
-    fileprivate static func noEndpoints(in place: String) -> StepFailure {
+    fileprivate static func noEndpoints(in location: String) -> StepFailure {
         StepFailure(
-            .configuration, "\(place) has no endpoints",
+            .configuration, "\(location) has no endpoints",
             help: "add the endpoints there, as in endpoints: [https://10.0.0.1:2379], or pass --endpoints")
     }
 }

@@ -9,14 +9,14 @@ package enum PodTransfer {
     /// The part in the pod: writes the file to standard output.
     package static func send(_ path: String, to console: Console) throws(SessionFailure) {
         var hasher = SHA256Hasher()
-        var place = 0
+        var offset = 0
         let file = try reading { () throws(FileProblem) in try OpenFile(path) }
         while true {
-            let piece = try reading { () throws(FileProblem) in try file.read(from: place, count: 1 << 20) }
+            let piece = try reading { () throws(FileProblem) in try file.read(from: offset, count: 1 << 20) }
             if piece.isEmpty { break }
             guard try console.write(data: piece) else { return }
             hasher.update(piece)
-            place += piece.count
+            offset += piece.count
         }
         _ = try console.write(data: hasher.finalize())
     }

@@ -203,8 +203,8 @@ package struct ProgressState: Sendable {
         let time = seconds < 1 ? "" : " after \(Self.duration(seconds))"
         let item = record.itemSuffix
         // A resumed run first reports the steps that are already done.
-        let place = count == 0 ? "\(record.number)" : "\(record.number)/\(count)"
-        pending.append(Self.oneLine("[\(place)] \(record.title)\(item): \(record.status.rawValue)\(time)"))
+        let position = count == 0 ? "\(record.number)" : "\(record.number)/\(count)"
+        pending.append(Self.oneLine("[\(position)] \(record.title)\(item): \(record.status.rawValue)\(time)"))
     }
 
     /// Planning has ended, and no step has started yet.
@@ -226,25 +226,25 @@ package struct ProgressState: Sendable {
         let isDue = lastLine == 0 || now - lastLine >= Self.repeatSeconds
         guard isDue else { return pending }
         lastLine = now
-        return pending + [Self.oneLine("\(place)\(title): \(status(now))")]
+        return pending + [Self.oneLine("\(position)\(title): \(status(now))")]
     }
 
     // A plan has no step count.
-    private var place: String { count == 0 ? "" : "[\(number)/\(count)] " }
+    private var position: String { count == 0 ? "" : "[\(number)/\(count)] " }
 
     /// The live line at `now`; empty between steps. If it is too long, details are omitted first, then the title;
     /// numbers and times remain.
     package func liveLine(at now: Double, columns: Int) -> String {
         guard let title else { return "" }
         let room = max(columns - 1, 20)
-        let line = Self.oneLine("\(place)\(title): \(status(now))")
+        let line = Self.oneLine("\(position)\(title): \(status(now))")
         guard line.count > room else { return line }
-        let facts = facts(at: now, room: room - place.count - Self.fewestColumns - 2)
-        let head = Self.shortened(Self.oneLine(title), to: room - place.count - facts.count - 2)
-        let left = room - place.count - head.count - facts.count - 4
+        let facts = facts(at: now, room: room - position.count - Self.fewestColumns - 2)
+        let head = Self.shortened(Self.oneLine(title), to: room - position.count - facts.count - 2)
+        let left = room - position.count - head.count - facts.count - 4
         let words =
             left < Self.fewestColumns || detail.isEmpty ? "" : Self.shortened(Self.oneLine(detail), to: left) + ", "
-        return String("\(place)\(head): \(words)\(facts)".prefix(room))
+        return String("\(position)\(head): \(words)\(facts)".prefix(room))
     }
 
     /// Numbers and times in shorter and shorter forms, until they fit.
@@ -262,11 +262,11 @@ package struct ProgressState: Sendable {
     }
 
     private var amount: String {
-        [counted.map(Self.place), bytes.map(Self.share)].compactMap { $0 }.joined(separator: ", ")
+        [counted.map(Self.position), bytes.map(Self.share)].compactMap { $0 }.joined(separator: ", ")
     }
 
     private var shortAmount: String {
-        [counted.map(Self.shortPlace), bytes.map(Self.shortShare)].compactMap { $0 }.joined(separator: ", ")
+        [counted.map(Self.shortPosition), bytes.map(Self.shortShare)].compactMap { $0 }.joined(separator: ", ")
     }
 
     // At least half a second, because the first data comes from buffers.
@@ -298,7 +298,7 @@ extension ProgressState {
     static func quantity(_ bytes: Int64) -> String { "\(ByteSize(bytes))" }
 
     /// "member 2 of 3": the current member.
-    static func place(_ progress: RunEvent.Progress) -> String {
+    static func position(_ progress: RunEvent.Progress) -> String {
         guard let total = progress.total, total > 0 else { return "\(progress.what) \(progress.done)" }
         return "\(progress.what) \(min(max(progress.done, 0), total - 1) + 1) of \(total)"
     }
@@ -310,8 +310,8 @@ extension ProgressState {
     }
 
     /// "2 of 3".
-    static func shortPlace(_ progress: RunEvent.Progress) -> String {
-        String(place(progress).dropFirst(progress.what.count + 1))
+    static func shortPosition(_ progress: RunEvent.Progress) -> String {
+        String(position(progress).dropFirst(progress.what.count + 1))
     }
 
     /// "50%", or the bytes if the total is unknown.

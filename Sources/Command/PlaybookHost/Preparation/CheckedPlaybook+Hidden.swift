@@ -129,13 +129,14 @@ extension SourceText {
     var withoutComments: String? {
         let before = scalars
         var ranges = before.map(\.range).sorted()[...]
-        var (kept, place, isComment) = ("", SourcePosition.start, false)
+        var (kept, position, isComment) = ("", SourcePosition.start, false)
         for character in text.unicodeScalars {
-            while let range = ranges.first, range.end <= place { ranges.removeFirst() }
+            while let range = ranges.first, range.end <= position { ranges.removeFirst() }
             if character == "\n" || character == "\r" { isComment = false }
             if !isComment { kept.unicodeScalars.append(character) }
-            if character == "#", ranges.first.map({ place < $0.start }) ?? true { isComment = true }
-            (place.line, place.column) = character == "\n" ? (place.line + 1, 1) : (place.line, place.column + 1)
+            if character == "#", ranges.first.map({ position < $0.start }) ?? true { isComment = true }
+            if character == "\n" { position.line += 1 }
+            position.column = character == "\n" ? 1 : position.column + 1
         }
         return SourceText(name: name, text: kept).scalars.map(\.text) == before.map(\.text) ? kept : nil
     }

@@ -74,8 +74,8 @@ struct InputBinding {
     /// The names by which a journal finds the playbook and its cluster again.
     private func names(of playbook: Playbook) -> [String] {
         let flags = ConnectionFlags(request.connection)
-        let places = [flags.context, flags.clusterFile, flags.statefulSet, environment["ETCDCTL_ENDPOINTS"]]
-        return [playbook.name, request.source.path, absolutePath(".")] + places.compactMap(\.self)
+        let clusterSettings = [flags.context, flags.clusterFile, flags.statefulSet, environment["ETCDCTL_ENDPOINTS"]]
+        return [playbook.name, request.source.path, absolutePath(".")] + clusterSettings.compactMap(\.self)
             + (flags.endpoints ?? [])
     }
 

@@ -6,14 +6,14 @@ package import YAMLSyntax
 ///
 /// It reads lines and not YAML, because a secret is often the reason why a file is not valid YAML.
 package struct SourceSecrets {
-    private struct Place: Hashable {
+    private struct SourceLine: Hashable {
         var path: String
         var line: Int
     }
     /// The same files with asterisks in place of secrets.
     package private(set) var sources: [SourceText]
     /// The pieces of secrets on each line.
-    private var pieces: [Place: Set<String>] = [:]
+    private var pieces: [SourceLine: Set<String>] = [:]
     /// The secret parts of the keys of age in all lines.
     private var ageKeys: [String] = []
 
@@ -29,7 +29,7 @@ package struct SourceSecrets {
 
     /// The finding without the secrets on its line.
     package func clean(_ finding: Diagnostic) -> Diagnostic {
-        let pieces = pieces[Place(path: finding.path, line: finding.range.start.line)] ?? []
+        let pieces = pieces[SourceLine(path: finding.path, line: finding.range.start.line)] ?? []
         guard !pieces.isEmpty || !ageKeys.isEmpty else { return finding }
         func clean(_ text: String) -> String {
             pieces.sorted { $0.count > $1.count }.reduce(withoutAgeKeys(text)) {
@@ -55,9 +55,9 @@ package struct SourceSecrets {
         let ranges = AgeSecrets.ranges(in: source.text)
         guard !ranges.isEmpty else { return source }
         var bytes = Array(source.text.utf8)
-        for place in ranges {
-            ageKeys.append(String(decoding: bytes[place], as: UTF8.self).lowercased())
-            for index in place { bytes[index] = UInt8(ascii: "*") }
+        for range in ranges {
+            ageKeys.append(String(decoding: bytes[range], as: UTF8.self).lowercased())
+            for index in range { bytes[index] = UInt8(ascii: "*") }
         }
         return SourceText(name: source.name, text: String(decoding: bytes, as: UTF8.self))
     }
@@ -72,7 +72,7 @@ package struct SourceSecrets {
             let found = value.secrets(in: line).flatMap { Self.parts(of: $0, besideReferencesIn: line) }
             for range in found + Self.unusableURLs(in: line) {
                 let secret = String(String.UnicodeScalarView(line[range]))
-                pieces[Place(path: source.name, line: number), default: []].formUnion(Self.pieces(of: secret))
+                pieces[SourceLine(path: source.name, line: number), default: []].formUnion(Self.pieces(of: secret))
                 for index in range where line[index] != " " { line[index] = "*" }
             }
             lines.append(String(String.UnicodeScalarView(line)))
@@ -82,16 +82,16 @@ package struct SourceSecrets {
 
     /// A place without the expressions in it that only name a secret, as `${{ json(secrets.database) }}` does. A
     /// finding about such an expression must be able to show it.
-    private static func parts(of place: Range<Int>, besideReferencesIn line: [Unicode.Scalar]) -> [Range<Int>] {
-        let text = String(String.UnicodeScalarView(line[place]))
+    private static func parts(of range: Range<Int>, besideReferencesIn line: [Unicode.Scalar]) -> [Range<Int>] {
+        let text = String(String.UnicodeScalarView(line[range]))
         var parts: [Range<Int>] = []
-        var start = place.lowerBound
+        var start = range.lowerBound
         for match in text.matches(of: /\$\{\{[a-z (]*secrets\.[\w-]+[ )]*\}\}/) {
-            let first = place.lowerBound + text[..<match.range.lowerBound].unicodeScalars.count
+            let first = range.lowerBound + text[..<match.range.lowerBound].unicodeScalars.count
             parts.append(start..<first)
             start = first + match.output.unicodeScalars.count
         }
-        return parts + [start..<place.upperBound]
+        return parts + [start..<range.upperBound]
     }
 
     /// The places of the URLs of webhooks that are rejected. The finding would show their line, with the token.

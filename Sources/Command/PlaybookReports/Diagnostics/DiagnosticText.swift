@@ -27,11 +27,11 @@ package struct DiagnosticText {
         let tone: ReportStyle.Tone = shown.isError ? .badHead : .doubtfulHead
         // Flags and environment variables have no lines.
         let isWhole = !sources.contains(finding.path) && finding.range == .fileStart
-        let place = VisibleText.line(isWhole ? finding.path : shown.place)
+        let location = VisibleText.line(isWhole ? finding.path : shown.location)
         let code = "[\(finding.code.id)]:"
-        page.add(style.paint(place, .strong) + ": " + style.paint(shown.severity, tone) + code + " ")
+        page.add(style.paint(location, .strong) + ": " + style.paint(shown.severity, tone) + code + " ")
         page.phrases(
-            [(finding.message, .strong)], from: DisplayWidth.of("\(place): \(shown.severity)\(code) "), indent: 2)
+            [(finding.message, .strong)], from: DisplayWidth.of("\(location): \(shown.severity)\(code) "), indent: 2)
         add(finding.range, in: finding.path, tone)
         if let help = shown.help { page.prose(help, head: "help: ", tone: .quoted, indent: 2) }
         for note in finding.notes { add(note, in: finding.path) }

@@ -15,7 +15,7 @@ struct ShownFinding {
 
     var severity: String { isError ? "error" : "warning" }
     /// `backup.yaml:4:5`
-    var place: String { "\(finding.path):\(finding.range.start)" }
+    var location: String { "\(finding.path):\(finding.range.start)" }
     /// How to fix it.
     var help: String? { finding.help ?? finding.replacement.map { "write \($0)" } }
 
@@ -34,7 +34,7 @@ struct ShownFinding {
 
     /// `backup.yaml:4:5: error[EP0101]: unknown key`, with the help below it.
     var text: String {
-        "\(place): \(severity)[\(finding.code.id)]: \(finding.message)" + (help.map { "\n  help: \($0)" } ?? "")
+        "\(location): \(severity)[\(finding.code.id)]: \(finding.message)" + (help.map { "\n  help: \($0)" } ?? "")
     }
 }
 

@@ -1,6 +1,6 @@
 /// What a `follow` process has stored, as a text file for node_exporter's textfile collector.
 package struct ContinuousBackupFigures: Sendable {
-    private let place: String
+    private let destination: String
     private let rows: [(name: String, help: String, value: String?)]
 
     /// - Parameters:
@@ -9,10 +9,11 @@ package struct ContinuousBackupFigures: Sendable {
     ///   - behind: how many revisions are not stored yet.
     ///   - waiting: the bytes that wait on this host.
     package init(
-        place: String, storedUntil: Int64?, snapshot: Int64?, behind: Int64, waiting: Int64, bytes: Int64, files: Int,
+        destination: String, storedUntil: Int64?, snapshot: Int64?, behind: Int64, waiting: Int64, bytes: Int64,
+        files: Int,
         gaps: Int
     ) {
-        self.place = place
+        self.destination = destination
         let seconds = { (time: Int64?) in time.map { "\($0 / 1000)" } }
         rows = [
             // An alert needs a value before the first success, too.
@@ -33,7 +34,7 @@ package struct ContinuousBackupFigures: Sendable {
         rows.map { name, help, value in
             guard let value else { return "" }
             let name = "\(PrometheusReport.prefix)follow_\(name)"
-            let sample = PrometheusSample(name, [("place", place)], value)
+            let sample = PrometheusSample(name, [("place", destination)], value)
             return "# HELP \(name) \(help)\n# TYPE \(name) gauge\n" + sample.line
         }.joined()
     }

@@ -14,13 +14,13 @@ package enum LanguageManual {
     package static func page(of name: String, style: ReportStyle) -> String {
         var page = TextPage(style)
         var told: Set<String> = []
-        for (place, fields) in LanguageKeys.all {
+        for (location, fields) in LanguageKeys.all {
             let new = fields.filter { told.insert($0.name + $0.help).inserted }
             if name == "language" {
-                page.line(style.paint("\(new.count < fields.count ? "Further keys" : "Keys") of \(place)", .strong))
+                page.line(style.paint("\(new.count < fields.count ? "Further keys" : "Keys") of \(location)", .strong))
                 page.add(MessageText.list(new.map { ("  " + $0.name, $0.help) }, style: style))
             } else {
-                page.add("In \(place)", FieldRow.rows(of: new.filter { $0.name == name }))
+                page.add("In \(location)", FieldRow.rows(of: new.filter { $0.name == name }))
             }
         }
         if ofExpressions.contains(name) || ["when", "require", "cluster"].contains(name) { addExpressions(to: &page) }

@@ -268,7 +268,7 @@ extension Page {
         var table = TextTable(titles: ["current", "name", "cluster", "user"])
         for context in record.contexts {
             table.rows.append([
-                .init(context.isCurrent ? "*" : ""), .init(context.name), .init(Self.place(context)),
+                .init(context.isCurrent ? "*" : ""), .init(context.name), .init(Self.location(context)),
                 .init(context.username ?? "-"),
             ])
         }
@@ -280,14 +280,14 @@ extension Page {
         self.init(record.contexts.count == 1 ? "Context" : "Contexts")
         for context in record.contexts {
             let facts = [
-                ("context", context.name), ("cluster", Self.place(context)), ("CA", context.trustedCaFile),
+                ("context", context.name), ("cluster", Self.location(context)), ("CA", context.trustedCaFile),
                 ("certificate", context.certFile), ("user", context.username), ("password", context.password),
             ]
             add(.facts(facts.compactMap { title, text in text.map { Fact(title, $0) } }, column: 13))
         }
     }
 
-    private static func place(_ context: ContextRecord) -> String {
+    private static func location(_ context: ContextRecord) -> String {
         context.endpoints?.joined(separator: ",") ?? context.discoverySrv.map { "SRV records of \($0)" }
             ?? context.statefulSet.map { "StatefulSet " + $0 } ?? context.file.map { "file \($0)" } ?? "-"
     }

@@ -30,9 +30,9 @@ extension Page {
         let others = Dictionary(grouping: record.keys.indices.filter { !listed.contains($0) }) {
             record.keys[$0].leftOut
         }
-        for (reason, places) in others.sorted(by: { $0.value[0] < $1.value[0] }) where most > 0 {
+        for (reason, positions) in others.sorted(by: { $0.value[0] < $1.value[0] }) where most > 0 {
             prose(reason.map { "Left out (\($0)):" } ?? "Proposed:")
-            addKeys(places, of: record, most: all.isEmpty ? .max : most)
+            addKeys(positions, of: record, most: all.isEmpty ? .max : most)
             gap()
         }
         if all.count > shown.count { prose("There are more incidents; choose with --prefix, or see --format json.") }
@@ -45,24 +45,24 @@ extension Page {
         if let guess = record.guess { prose("Nothing is proposed, because \(guess).") }
     }
 
-    private mutating func addKeys(_ places: [Int], of record: LostKeysRecord, most: Int) {
-        guard most > 0, !places.isEmpty else { return }
-        let lines = places.prefix(most).map { place in
-            let key = record.keys[place]
+    private mutating func addKeys(_ positions: [Int], of record: LostKeysRecord, most: Int) {
+        guard most > 0, !positions.isEmpty else { return }
+        let lines = positions.prefix(most).map { position in
+            let key = record.keys[position]
             let when = (key.time?.description ?? key.revision.map { "revision \($0)" }).map { ", \($0)" } ?? ""
-            return "\(place + 1)  \(key.object ?? "\(key.key)") (\(Self.words(key))\(when))"
+            return "\(position + 1)  \(key.object ?? "\(key.key)") (\(Self.words(key))\(when))"
         }
-        add(.lines(lines + (places.count > most ? ["and more; --verbose lists them"] : [])))
+        add(.lines(lines + (positions.count > most ? ["and more; --verbose lists them"] : [])))
     }
 
     private static func words(_ row: LostKeysRecord.Incident) -> String {
         let counts = [(row.deleted, "deleted"), (row.overwritten, "overwritten")].filter { $0.0 > 0 }
         let spaces = (row.namespaces ?? []).isEmpty ? "" : " in namespace \(HumanValue.list(row.namespaces ?? []))"
-        let place =
+        let position =
             row.kinds.map { "\(spaces) (\($0.joined(separator: ", ")))" }
             ?? "\(row.deleted + row.overwritten > 1 ? " under" : ":") \(row.prefix)"
         let time = row.time.map { row.backup == nil ? ", at \($0)" : ", since the backup of \($0)" } ?? ""
-        return counts.map { "\(HumanValue.count($0, "key")) \($1)" }.joined(separator: " and ") + place + time
+        return counts.map { "\(HumanValue.count($0, "key")) \($1)" }.joined(separator: " and ") + position + time
             + (row.deleted > 0 && row.missing == 0 ? "; they exist again" : "")
     }
 

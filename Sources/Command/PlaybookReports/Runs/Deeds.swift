@@ -37,10 +37,10 @@ struct Deeds {
         if let bytes = RunFigures(record: record).reclaimed, bytes > 0 {
             done.append("reclaimed \(HumanValue.size(bytes))")
         }
-        let place = record.rehearsal == nil ? "the cluster" : "the copy"
+        let location = record.rehearsal == nil ? "the cluster" : "the copy"
         let isTold = effects.contains { $0.kind != .file }
         let rest =
-            isTold ? [] : [record.steps.contains(where: \.changed) ? "changed \(place)" : "\(place) is unchanged"]
+            isTold ? [] : [record.steps.contains(where: \.changed) ? "changed \(location)" : "\(location) is unchanged"]
         return (done.isEmpty ? [] : [done.joined(separator: ", ")]) + rest
     }
 

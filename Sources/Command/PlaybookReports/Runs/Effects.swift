@@ -153,12 +153,12 @@ struct CheckedGuard {
     /// In the order in which they were first checked.
     static func all(of step: StepRecord) -> [CheckedGuard] {
         var checks: [CheckedGuard] = []
-        var places: [GuardVerdict: Int] = [:]
+        var positions: [GuardVerdict: Int] = [:]
         for verdict in step.guards {
-            if let place = places[verdict] {
-                checks[place].count += 1
+            if let position = positions[verdict] {
+                checks[position].count += 1
             } else {
-                places[verdict] = checks.count
+                positions[verdict] = checks.count
                 checks.append(CheckedGuard(verdict: verdict))
             }
         }

@@ -48,10 +48,10 @@ private struct Iteration {
         return steps.map { shown in
             let outputs = shown.mainOutputs(isAlone: false, isVerbose: false).map { "\($0.title) \($0.content)" }
             let remarks = shown.notes.map(\.description) + [shown.doubt, shown.error?.message].compactMap(\.self)
-            let place = [
+            let location = [
                 "\(shown.step.number)", shown.step.status.rawValue, shown.ownItem == item ? "" : shown.ownItem,
             ]
-            return place + (shown.folded?.items ?? []) + outputs + remarks.map(generalised)
+            return location + (shown.folded?.items ?? []) + outputs + remarks.map(generalised)
         }
     }
 

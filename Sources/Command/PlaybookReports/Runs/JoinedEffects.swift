@@ -17,13 +17,13 @@ enum JoinedEffects {
     /// The lines for the effects of one step.
     static func lines(of effects: [EffectRecord], in step: Int) -> [EffectLine] {
         var lines: [Line] = []
-        var places: [Change: Int] = [:]
+        var positions: [Change: Int] = [:]
         for effect in effects {
-            if effect.access == .grants, let place = places[effect.change], lines[place].takes(effect) {
-                lines[place].grants.append(effect)
+            if effect.access == .grants, let position = positions[effect.change], lines[position].takes(effect) {
+                lines[position].grants.append(effect)
                 continue
             }
-            if effect.access == .creates { places[effect.change] = lines.count }
+            if effect.access == .creates { positions[effect.change] = lines.count }
             lines.append(Line(first: effect))
         }
         return lines.map { EffectLine(record: $0.record, step: step) }

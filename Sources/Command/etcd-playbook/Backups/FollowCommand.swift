@@ -130,7 +130,7 @@ struct FollowCommand: ClusterCommand {
     private func continuousBackup(_ client: EtcdClient, _ output: CommandOutput) async throws(SessionFailure)
         -> ContinuousBackup
     {
-        let (place, stores) = (BackupAddress(to), BackupStores(output))
+        let (destination, stores) = (BackupAddress(to), BackupStores(output))
         var settings = ContinuousBackup.Settings()
         settings.encoding = BackupEncoding(
             compresses: true, recipients: encryptFor.compactMap { AgeRecipient($0) })
@@ -143,8 +143,8 @@ struct FollowCommand: ClusterCommand {
         }
         let folder = try state.folder(output).parent
         do throws(StepFailure) {
-            let own = try await ContinuousBackupFolder.open(below: folder, for: place, stores)
-            return ContinuousBackup(try await LiveCluster(client), to: place, stores, own, settings) {
+            let own = try await ContinuousBackupFolder.open(below: folder, for: destination, stores)
+            return ContinuousBackup(try await LiveCluster(client), to: destination, stores, own, settings) {
                 text, isProblem in
                 output.log("\(Timestamp.now()) \(text)", isProblem: isProblem)
             }
@@ -161,7 +161,8 @@ struct FollowCommand: ClusterCommand {
             while !Task.isCancelled {
                 do throws(FileProblem) {
                     let file = try await AtomicFile.create(metrics, replacing: true, .everyone)
-                    try await file.write(Array(ContinuousBackupFigures(continuousBackup.status, place: to).text.utf8))
+                    try await file.write(
+                        Array(ContinuousBackupFigures(continuousBackup.status, destination: to).text.utf8))
                     try await file.commit()
                 } catch { output.log("\(Timestamp.now()) the metrics \(error)", isProblem: true) }
                 try? await Task.sleep(for: .seconds(10))
@@ -173,9 +174,10 @@ struct FollowCommand: ClusterCommand {
 }
 
 extension ContinuousBackupFigures {
-    fileprivate init(_ status: ContinuousBackup.Status, place: String) {
+    fileprivate init(_ status: ContinuousBackup.Status, destination: String) {
         self.init(
-            place: place, storedUntil: status.restorableUntil?.milliseconds, snapshot: status.snapshot?.milliseconds,
+            destination: destination, storedUntil: status.restorableUntil?.milliseconds,
+            snapshot: status.snapshot?.milliseconds,
             behind: max(status.clusterRevision - status.revision, 0), waiting: status.waiting, bytes: status.bytes,
             files: status.segments, gaps: status.gaps)
     }

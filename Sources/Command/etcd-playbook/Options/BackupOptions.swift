@@ -47,8 +47,8 @@ struct DecryptionOptions: ParsableArguments {
 
     /// What reads backups; `s3://` works as with the AWS tools.
     func reader(_ output: CommandOutput) throws(SessionFailure) -> BackupReader {
-        let places = BackupStores(output)
-        guard let keyFile else { return BackupReader(places) }
+        let stores = BackupStores(output)
+        guard let keyFile else { return BackupReader(stores) }
         let text: String?
         do throws(FileProblem) { text = try readWholeFile(keyFile, mebibytes: 1) } catch {
             throw SessionFailure(.configuration, "the key file \(error)", help: "check --decrypt-with")
@@ -64,7 +64,7 @@ struct DecryptionOptions: ParsableArguments {
         }
         let reader: BackupReader
         do throws(BackupProblem) {
-            reader = try BackupReader(places, keyFile: Array(text.utf8), name: keyFile, path: keyFile)
+            reader = try BackupReader(stores, keyFile: Array(text.utf8), name: keyFile, path: keyFile)
         } catch { throw SessionFailure(error) }
         let secrets = SecretStore(output.environment, Redactor())
         secrets.checkAccess(to: keyFile)

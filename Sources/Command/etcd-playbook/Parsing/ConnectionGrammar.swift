@@ -90,8 +90,8 @@ struct ConnectionGrammar {
         }
         // A script must not follow the current context, or find the etcd of this node by itself.
         environment.variables["ETCD_PLAYBOOK_CONTEXT"] = nil
-        let places = ["endpoints", "discovery-srv", "context", "statefulset", "cluster"]
-        if places.allSatisfy({ value(of: $0) == nil }) { set("endpoints", to: "127.0.0.1:2379") }
+        let clusterFlags = ["endpoints", "discovery-srv", "context", "statefulset", "cluster"]
+        if clusterFlags.allSatisfy({ value(of: $0) == nil }) { set("endpoints", to: "127.0.0.1:2379") }
     }
 
     /// Whether the flags, or their variables, can lead to a connection with TLS.

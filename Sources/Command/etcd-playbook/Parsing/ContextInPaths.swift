@@ -22,17 +22,17 @@ struct ContextInPaths {
             let contexts = Self.contexts(of: line.filter { !$0.isClusterSwitch(in: dialect) }, environment)
         else { return }
         let ofOperands = line.indices.filter { line[$0].isOperand }.enumerated().filter { operands.contains($0.offset) }
-        let ofFlags = line.indices.filter { place in
-            guard let flag = line[place].name, !otherFlags.contains(flag) else { return false }
+        let ofFlags = line.indices.filter { position in
+            guard let flag = line[position].name, !otherFlags.contains(flag) else { return false }
             return FlagTable.kind(of: flag)?.isPath == true
         }
         let paths = ofOperands.map(\.element) + ofFlags
         if contexts.isEmpty { warnOfLiteral(paths.map { line[$0].value ?? line[$0].words[0] }) }
         guard contexts.count == 1 else { return }
         name = contexts[0].name
-        for place in paths {
-            tokens[place].value = line[place].value.map { Fleet.path($0, of: name) }
-            tokens[place].words = line[place].words.map { Fleet.path($0, of: name) }
+        for position in paths {
+            tokens[position].value = line[position].value.map { Fleet.path($0, of: name) }
+            tokens[position].words = line[position].words.map { Fleet.path($0, of: name) }
         }
     }
 

@@ -33,7 +33,7 @@ enum FlagTable {
     ]
 
     /// The connection flags that say where the cluster is.
-    static let places = [
+    static let clusterFlags = [
         "endpoints", "statefulset", "forward", "discovery-srv", "discovery-srv-name", "cluster", "context",
     ]
 

@@ -27,16 +27,16 @@ struct RepeatedFlags {
     init(_ line: SplitLine, lists: Set<String>) {
         dialect = line.dialect
         self.lists = lists
-        var places: [String: [Int]] = [:]
+        var positions: [String: [Int]] = [:]
         var subjects: [String] = []
-        for (place, token) in line.tokens.enumerated() {
+        for (position, token) in line.tokens.enumerated() {
             guard let subject = subject(of: token) else { continue }
-            if places[subject] == nil { subjects.append(subject) }
-            places[subject, default: []].append(place)
+            if positions[subject] == nil { subjects.append(subject) }
+            positions[subject, default: []].append(position)
         }
         var lost: Set<Int> = []
         for subject in subjects {
-            guard let all = places[subject], all.count > 1 else { continue }
+            guard let all = positions[subject], all.count > 1 else { continue }
             let winner = winner(among: all, line.tokens)
             lost.formUnion(all.filter { $0 != winner })
             report(subject, all.filter { !isSame(line.tokens[$0], line.tokens[winner]) }, winner, line.tokens)
@@ -61,14 +61,14 @@ struct RepeatedFlags {
         return kind.addsUp ? nil : "--\(FlagTable.synonyms[name] ?? name)"
     }
 
-    private func winner(among places: [Int], _ tokens: [Token]) -> Int {
-        let last = places[places.count - 1]
+    private func winner(among positions: [Int], _ tokens: [Token]) -> Int {
+        let last = positions[positions.count - 1]
         let name = tokens[last].name ?? ""
         guard dialect == .playbook, FlagTable.variables[name] == nil else { return last }
         if name == "insecure-skip-tls-verify" {
-            return places.last { EtcdctlLine.truth(of: tokens[$0].value) != false } ?? last
+            return positions.last { EtcdctlLine.truth(of: tokens[$0].value) != false } ?? last
         }
-        return places.last { tokens[$0].isLeading } ?? last
+        return positions.last { tokens[$0].isLeading } ?? last
     }
 
     private func isSame(_ first: Token, _ second: Token) -> Bool {
@@ -81,7 +81,7 @@ struct RepeatedFlags {
 
     private mutating func report(_ subject: String, _ losers: [Int], _ winner: Int, _ all: [Token]) {
         guard !losers.isEmpty, let name = all[winner].name else { return }
-        let namesCluster = FlagTable.places.contains(name) && !all[winner].isClusterSwitch(in: dialect)
+        let namesCluster = FlagTable.clusterFlags.contains(name) && !all[winner].isClusterSwitch(in: dialect)
         let later = losers.filter { $0 > winner }
         if namesCluster, let rival = later.last { rivals.append(all[rival]) }
         let flag = subject.prefix { $0 != "=" }

@@ -10,7 +10,7 @@ enum FamiliarFlags {
         let own = Array(arguments.prefix { $0 != "--" })
         let (command, words) = EtcdPlaybookCommand.subcommand(in: own)
         guard words.count > 1 else { return nil }
-        if let place = own.firstIndex(of: "--cluster"), own.dropFirst(place + 1).first?.hasPrefix("-") != false {
+        if let position = own.firstIndex(of: "--cluster"), own.dropFirst(position + 1).first?.hasPrefix("-") != false {
             return ValidationError(
                 "--cluster takes a connection file; to reach all members as with etcdctl, remove the flag")
         }

@@ -79,8 +79,8 @@ package struct SetReading {
     }
 
     func report(_ problem: FieldProblem) {
-        let place = problem.field.flatMap(node(of:))?.range.firstLine ?? start
-        reader.report(Diagnostic(problem.code, at: place, problem.message, help: problem.help))
+        let location = problem.field.flatMap(node(of:))?.range.firstLine ?? start
+        reader.report(Diagnostic(problem.code, at: location, problem.message, help: problem.help))
     }
 
     /// The first character of the mapping, because a mark below all of it would show nothing.

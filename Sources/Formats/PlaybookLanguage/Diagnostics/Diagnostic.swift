@@ -69,9 +69,10 @@ extension Diagnostic {
         let file = range.start.file
         var copy = names.indices.contains(file) ? located(in: names[file]) : self
         for index in copy.notes.indices {
-            guard let place = copy.notes[index].range?.start, place.file != file, names.indices.contains(place.file)
+            guard let position = copy.notes[index].range?.start, position.file != file,
+                names.indices.contains(position.file)
             else { continue }
-            copy.notes[index].message += ": \(names[place.file]):\(place)"
+            copy.notes[index].message += ": \(names[position.file]):\(position)"
             copy.notes[index].range = nil
         }
         return copy

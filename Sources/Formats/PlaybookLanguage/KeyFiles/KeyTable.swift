@@ -100,9 +100,11 @@ private struct Table {
     /// The place of a column; nil without a header.
     private func column(_ name: String) throws(UnreadableKeys) -> Int? {
         guard let header else { return nil }
-        let places = header.cells.indices.filter { header.cells[$0].title == name }
-        guard places.count == 1 else { throw header.problem("several columns are named \(name); rename all but one") }
-        return places.first
+        let positions = header.cells.indices.filter { header.cells[$0].title == name }
+        guard positions.count == 1 else {
+            throw header.problem("several columns are named \(name); rename all but one")
+        }
+        return positions.first
     }
 
     private func expectCells(in row: TableRows.Row, upTo last: Int) throws(UnreadableKeys) {

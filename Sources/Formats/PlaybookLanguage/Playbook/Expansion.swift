@@ -111,8 +111,8 @@ package struct Expansion {
         }
         // Only the number of operations is known if a value comes from a file or from the run.
         if let problem = RequestLimits.problem(operations: counts.max() ?? 0) {
-            let place = SourceRange(at: step.arguments.range.start)
-            findings.insert(Diagnostic(problem.code, at: place, problem.message, help: problem.help))
+            let location = SourceRange(at: step.arguments.range.start)
+            findings.insert(Diagnostic(problem.code, at: location, problem.message, help: problem.help))
             return
         }
         let reader = ArgumentReader(scope: scope, pass: .bind)

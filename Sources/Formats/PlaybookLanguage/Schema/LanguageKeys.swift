@@ -1,7 +1,7 @@
 /// The keys of the language, with the descriptions that the schema has.
 package enum LanguageKeys {
     /// By the place where they are written.
-    package static var all: [(place: String, fields: [FieldDeclaration])] {
+    package static var all: [(location: String, fields: [FieldDeclaration])] {
         [
             ("a playbook", PlaybookFields.fields), ("a step", StepFields.fields), ("a group", GroupFields.fields),
             ("an include", CallFields.fields),

@@ -51,9 +51,10 @@ struct StepDefaults {
                 if let own = completed[index].value.entries {
                     completed[index].value.content = .mapping(Self.adding(defaults, to: own))
                 }
-            } else if let place = step["action"]?.range {
+            } else if let location = step["action"]?.range {
                 completed.append(
-                    Node.Entry(key: "with", keyRange: place, value: Node(.mapping(defaults), range: place.firstLine)))
+                    Node.Entry(
+                        key: "with", keyRange: location, value: Node(.mapping(defaults), range: location.firstLine)))
             }
         }
         var node = step

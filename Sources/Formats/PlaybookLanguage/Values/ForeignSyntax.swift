@@ -4,16 +4,16 @@ import YAMLSyntax
 enum ShellSyntax {
     /// Where the text is written: a path or a key in a playbook can contain expressions, but the value of an input
     /// cannot.
-    enum Place {
+    enum Location {
         case playbook, key, input
     }
 
     /// The problem with the first `$(…)`, `` `…` ``, `$NAME` or `${NAME}` in a path; `nil` if there is none.
-    static func problem(in path: String, at place: Place) -> ScalarProblem? {
+    static func problem(in path: String, at location: Location) -> ScalarProblem? {
         guard let syntax = first(in: path) else { return nil }
         return ScalarProblem(
             .shellSyntax, "this path is not read by a shell, so \"\(syntax)\" would become part of it",
-            help: help(for: syntax, place))
+            help: help(for: syntax, location))
     }
 
     /// The first shell syntax in a key, and what to write instead; `nil` if there is none.
@@ -50,11 +50,11 @@ enum ShellSyntax {
         return text.prefix { $0 == "_" || $0.isASCII && ($0.isLetter || $0.isNumber) }
     }
 
-    private static func help(for syntax: Substring, _ place: Place) -> String {
+    private static func help(for syntax: Substring, _ location: Location) -> String {
         // Terraform writes ${var.NAME}.
         let name = name(at: syntax.drop { $0 == "$" || $0 == "{" }.trimmingPrefix("var."))
-        if name == "HOME", place != .key { return "write ~ for the home directory" }
-        guard place != .input else { return "write the path itself" }
+        if name == "HOME", location != .key { return "write ~ for the home directory" }
+        guard location != .input else { return "write the path itself" }
         if syntax.contains("date") { return "write ${{ run.stamp }} for the time of the run" }
         guard !name.isEmpty else { return "declare an input for the value, and write ${{ inputs.NAME }}" }
         return "declare the input \(name.lowercased()), and write ${{ inputs.\(name.lowercased()) }}"

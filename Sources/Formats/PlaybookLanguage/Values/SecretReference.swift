@@ -63,10 +63,10 @@ extension SecretReference: ArgumentValue {
             return nil
         }
         switch entry.key {
-        case "env": return SecretText(reader: reader, place: .name).read(entry.value).map(Self.environment)
+        case "env": return SecretText(reader: reader, location: .name).read(entry.value).map(Self.environment)
         case "file":
             reader.checkPath(entry.value)
-            return SecretText(reader: reader, place: .name).read(entry.value).map(Self.file)
+            return SecretText(reader: reader, location: .name).read(entry.value).map(Self.file)
         case "command": return readCommand(entry.value, by: reader)
         default:
             let known = ["env", "file", "command"]
@@ -96,7 +96,7 @@ extension SecretReference: ArgumentValue {
             return nil
         }
         let words = items.enumerated().compactMap { index, item in
-            SecretText(reader: reader, place: index == 0 ? .program : .argument).read(item)
+            SecretText(reader: reader, location: index == 0 ? .program : .argument).read(item)
         }
         return words.count == items.count ? .command(words) : nil
     }

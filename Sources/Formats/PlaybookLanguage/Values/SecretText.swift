@@ -5,7 +5,7 @@ import YAMLSyntax
 /// Its expressions can use only what is known before the plan, and each gives one plain word. So no value can lead to
 /// another directory, variable, program or option than the playbook's author has written.
 struct SecretText {
-    enum Place {
+    enum Location {
         /// A path, or the name of a variable.
         case name
         case program
@@ -13,7 +13,7 @@ struct SecretText {
     }
 
     let reader: ArgumentReader
-    let place: Place
+    let location: Location
 
     func read(_ node: Node) -> String? {
         guard let scalar = reader.scalar(node, wanted: "text") else { return nil }
@@ -46,7 +46,7 @@ struct SecretText {
         func finding(_ message: String, help: String) -> Diagnostic {
             Diagnostic(.expressionNotAllowed, at: node.range.firstLine, message, help: help)
         }
-        if place == .program {
+        if location == .program {
             return finding(
                 "the program that prints a secret cannot be an expression",
                 help: "write the program itself, and use expressions in its arguments")
@@ -56,7 +56,7 @@ struct SecretText {
                 "a reference to a secret cannot use a value that is known only during the run",
                 help: "use inputs, run.context, or the items of a list from the inputs or the playbook")
         }
-        guard place == .name, case .expression? = Template.parse(scalar).template.parts.first else { return nil }
+        guard location == .name, case .expression? = Template.parse(scalar).template.parts.first else { return nil }
         return finding(
             "a reference to a secret cannot begin with an expression",
             help: "begin with a directory or a prefix, as in secrets/${{ item.name }} or PASSWORD_${{ item.name }}")

@@ -34,12 +34,12 @@ struct WrittenDocument: Sendable {
     private func tree(knowing secrets: [String: String], hidesValuesOfKeys: Bool) -> JSONValue? {
         let template = Template.parse(scalar).template
         let evaluator = ExpressionEvaluator(scope: scope.withSecrets(secrets.map { ($0, $1) }), scalar: scalar)
-        var place = JSONPlace(in: template, escaping)
+        var position = JSONPlace(in: template, escaping)
         var bytes: [UInt8] = []
         for part in template.parts {
             switch part {
             case .text(let text):
-                place.pass(text)
+                position.pass(text)
                 bytes += text.utf8
             case .expression(let expression):
                 let isMasked = expression.paths.contains { path in
@@ -47,9 +47,9 @@ struct WrittenDocument: Sendable {
                 }
                 let value = isMasked ? nil : evaluator.evaluate(expression).value
                 if let text = value?.text, !hidesValuesOfKeys || value?.type != .bytes {
-                    bytes += place.fitting(text).utf8
+                    bytes += position.fitting(text).utf8
                 } else {
-                    bytes += (place.isInString ? "\(Self.mask)" : "\"\(Self.mask)\"").utf8
+                    bytes += (position.isInString ? "\(Self.mask)" : "\"\(Self.mask)\"").utf8
                 }
             }
         }

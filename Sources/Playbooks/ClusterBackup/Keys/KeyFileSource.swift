@@ -67,9 +67,9 @@ package struct KeyFileSource: Sendable {
                 for pair in part {
                     size += pair.key.count + pair.value.count
                     if ofLayer.contains(pair.key) { decrypted.insert(pair.key) } else { decrypted.remove(pair.key) }
-                    if let place = stores[pair.key] {
-                        pairs[place].value = pair.value
-                        if pair.lease != 0 { pairs[place].lease = pair.lease }
+                    if let position = stores[pair.key] {
+                        pairs[position].value = pair.value
+                        if pair.lease != 0 { pairs[position].lease = pair.lease }
                     } else {
                         stores[pair.key] = pairs.count
                         pairs.append(pair)

@@ -40,9 +40,9 @@ extension KeyReader {
     package func look(
         for list: KeyPairs, most: Int, at revision: Int64 = 0, _ take: ([Int], [KeyValue?]) -> Void
     ) async throws(StepFailure) {
-        func compared(_ places: [Int], _ found: [KeyValue?]) -> [KeyValue?] {
+        func compared(_ indexes: [Int], _ found: [KeyValue?]) -> [KeyValue?] {
             guard isRecorded else { return found }
-            return zip(places, found).map { place, pair in pair.map { comparable($0, with: list[place].value) } }
+            return zip(indexes, found).map { index, pair in pair.map { comparable($0, with: list[index].value) } }
         }
         let lockKey = lockKey ?? []
         var start = 0
@@ -51,19 +51,19 @@ extension KeyReader {
         while start < list.count {
             let section = Self.section(of: list, from: start)
             start = section.upperBound
-            let places = section.filter { list.key(at: $0) != lockKey[...] }
-            let isSorted = zip(places, places.dropFirst()).allSatisfy(list.isBefore)
+            let indexes = section.filter { list.key(at: $0) != lockKey[...] }
+            let isSorted = zip(indexes, indexes.dropFirst()).allSatisfy(list.isBefore)
             if section.count > most, isSorted || sortsKeys {
-                let sorted = isSorted ? places : places.sorted(by: list.isBefore)
+                let sorted = isSorted ? indexes : indexes.sorted(by: list.isBefore)
                 if let found = try await lookInRange(sorted, of: list, at: revision) {
                     let inOrder = isSorted ? found : zip(sorted, found).sorted { $0.0 < $1.0 }.map(\.1)
-                    take(places, compared(places, inOrder))
+                    take(indexes, compared(indexes, inOrder))
                     continue
                 }
                 sortsKeys = false
             }
-            for first in stride(from: 0, to: places.count, by: most) {
-                let some = Array(places[first..<min(first + most, places.count)])
+            for first in stride(from: 0, to: indexes.count, by: most) {
+                let some = Array(indexes[first..<min(first + most, indexes.count)])
                 take(some, compared(some, try await pairs(of: some.map { Array(list.key(at: $0)) }, at: revision)))
             }
         }
@@ -97,12 +97,12 @@ extension KeyReader {
 
     /// The same for sorted keys with one read of the range around them, which costs the server much less than a read
     /// for each key; nil if that is not possible, or if many other keys are between them.
-    private func lookInRange(_ places: [Int], of list: KeyPairs, at revision: Int64) async throws(StepFailure)
+    private func lookInRange(_ indexes: [Int], of list: KeyPairs, at revision: Int64) async throws(StepFailure)
         -> [KeyValue?]?
     {
-        guard let first = places.first, let last = places.last else { return nil }
+        guard let first = indexes.first, let last = indexes.last else { return nil }
         var request = Self.request(.range(Array(list.key(at: first)), Array(list.key(at: last)) + [0]), at: revision)
-        request.limit = Int64(2 * places.count)
+        request.limit = Int64(2 * indexes.count)
         let answer: GetResponse
         do throws(StepFailure) { answer = try await get(request) } catch {
             // A user may have the right to read the keys, but not those between them.
@@ -111,8 +111,8 @@ extension KeyReader {
         }
         guard !answer.more else { return nil }
         var rest = answer.keyValues[...]
-        return places.map { place in
-            let key = list.key(at: place)
+        return indexes.map { index in
+            let key = list.key(at: index)
             while let next = rest.first, next.key[...].lexicographicallyPrecedes(key) { rest.removeFirst() }
             guard let next = rest.first, next.key[...] == key else { return nil }
             return next
@@ -131,7 +131,7 @@ extension KeyReader {
 
 extension KeyPairs {
     /// Whether the key at one place sorts before the key at another.
-    fileprivate func isBefore(_ place: Int, _ other: Int) -> Bool {
-        key(at: place).lexicographicallyPrecedes(key(at: other))
+    fileprivate func isBefore(_ index: Int, _ other: Int) -> Bool {
+        key(at: index).lexicographicallyPrecedes(key(at: other))
     }
 }

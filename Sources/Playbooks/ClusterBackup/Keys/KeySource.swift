@@ -72,10 +72,10 @@ package struct KeySource: Sendable {
                         """)
             }
             // A file is read in several parts only if it is sorted.
-            var places = Array(pairs.indices)
-            if !pairs.isSorted { places.sort { pairs.key(at: $0).lexicographicallyPrecedes(pairs.key(at: $1)) } }
+            var indexes = Array(pairs.indices)
+            if !pairs.isSorted { indexes.sort { pairs.key(at: $0).lexicographicallyPrecedes(pairs.key(at: $1)) } }
             part = pairs
-            order = places[...]
+            order = indexes[...]
             origin = .file(file, prefix: prefix)
         }
         return true

@@ -15,11 +15,11 @@ package struct SortedEntries: Sendable {
         ) throws(Failure) {
             let result = bytes.withUnsafeBytes { all in
                 Result { () throws(Failure) in
-                    var place = 0
-                    while place < all.count {
-                        let entry = Entry(all, at: place)
+                    var offset = 0
+                    while offset < all.count {
+                        let entry = Entry(all, at: offset)
                         try body(entry.key, entry.content)
-                        place += entry.whole.count
+                        offset += entry.whole.count
                     }
                 }
             }

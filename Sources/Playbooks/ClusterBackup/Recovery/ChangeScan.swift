@@ -23,15 +23,15 @@ struct ChangeScan {
 
     /// - Parameter take: gets each event with the index of its lineage.
     init(
-        _ place: ContinuousBackupStore, _ reader: BackupReader, of selection: KeySelection, since: Timestamp?,
+        _ store: ContinuousBackupStore, _ reader: BackupReader, of selection: KeySelection, since: Timestamp?,
         _ display: any WorkDisplay, _ take: (Int, Event) -> Void
     ) async throws(BackupProblem) {
         self.since = since
-        lineages = try await place.lineages(reader)
+        lineages = try await store.lineages(reader)
         let progress = SnapshotProgress()
         progress.expect(lineages.flatMap(segments).reduce(0) { $0 + Int($1.bytes) })
         var (problems, isAnyRead): ([BackupProblem], Bool) = ([], false)
-        try await display.showing("Reading the changes in \(place.address)", progress) {
+        try await display.showing("Reading the changes in \(store.address)", progress) {
             () async throws(BackupProblem) in
             for index in lineages.indices {
                 var reached: Int64?
@@ -40,7 +40,7 @@ struct ChangeScan {
                     if case .reached(let revision, _) = event { reached = revision }
                     if case .begins(let first) = event, let reached {
                         display.warn(
-                            "the changes of \(HumanValue.revisions((reached + 1)...(first - 1))) are not stored in \(place.address)"
+                            "the changes of \(HumanValue.revisions((reached + 1)...(first - 1))) are not stored in \(store.address)"
                         )
                     }
                     take(index, event)
@@ -106,14 +106,14 @@ extension KeyChangesRecord {
     ///   - since: nil for all that is stored.
     ///   - limit: how many of the newest changes to keep.
     package init(
-        _ place: ContinuousBackupStore, _ reader: BackupReader, of selection: KeySelection, onlyDeletions: Bool,
+        _ store: ContinuousBackupStore, _ reader: BackupReader, of selection: KeySelection, onlyDeletions: Bool,
         since: Timestamp? = nil,
         limit: Int, _ display: any WorkDisplay
     ) async throws(BackupProblem) {
         var (changes, count): ([Change], Int) = ([], 0)
         // The first of the last changes that belong together.
         var (first, lineage): (Change?, Int?) = (nil, nil)
-        let scan = try await ChangeScan(place, reader, of: selection, since: since, display) { index, event in
+        let scan = try await ChangeScan(store, reader, of: selection, since: since, display) { index, event in
             guard case .change(let found, let revision, let time) = event, found.written == nil || !onlyDeletions else {
                 return
             }
@@ -131,7 +131,7 @@ extension KeyChangesRecord {
             // Few are kept, however many there are.
             if changes.count > 2 * limit { changes.removeFirst(changes.count - limit) }
         }
-        self.init(place: "\(place.address)", changes: changes.suffix(limit), omitted: max(count - limit, 0))
+        self.init(place: "\(store.address)", changes: changes.suffix(limit), omitted: max(count - limit, 0))
         revisionBefore = first?.before
         self.since = since
         if scan.lineages.count > 1, let lineage, let before = first?.before {

@@ -129,9 +129,9 @@ struct EarlierIncidents {
     /// What lies before and after a pause that is much longer than the others.
     private func halves(of run: Incident) -> [[Event]] {
         let pauses = zip(run.events, run.events.dropFirst()).map { $1.loss.revision - $0.loss.revision }
-        guard let longest = pauses.max(), let place = pauses.lastIndex(of: longest),
+        guard let longest = pauses.max(), let index = pauses.lastIndex(of: longest),
             longest > 2 * (pauses.sorted().dropLast().last ?? 0)
         else { return [] }
-        return [Array(run.events[...place]), Array(run.events[(place + 1)...])]
+        return [Array(run.events[...index]), Array(run.events[(index + 1)...])]
     }
 }

@@ -13,7 +13,7 @@ struct Incidents {
     private(set) var all: [Incident] = []
     /// The oldest first, and the place of each revision among them.
     private var requests: [Incident] = []
-    private var places: [Int64: Int] = [:]
+    private var indexes: [Int64: Int] = [:]
     private var namespaces: [Incident] = []
     private let stretch: LossSource.Stretch
 
@@ -21,7 +21,7 @@ struct Incidents {
         self.stretch = stretch
         requests = Dictionary(grouping: takeNamespaces(from: events), by: \.loss.revision).values.map { Incident($0) }
             .sorted { $0.start < $1.start }
-        places = Dictionary(uniqueKeysWithValues: zip(requests.map(\.start), requests.indices))
+        indexes = Dictionary(uniqueKeysWithValues: zip(requests.map(\.start), requests.indices))
         let hasOwnObjects = events.contains { !stretch.history.isRecreated($0.loss.key) }
         let kinds = Dictionary(grouping: requests, by: \.series)
         let brief = kinds.filter(\.key.isDeletion).mapValues(shortLived)
@@ -31,7 +31,7 @@ struct Incidents {
                 hasOwnObjects && $0.events.allSatisfy { stretch.history.isRecreated($0.loss.key) }
             }
             let routine = brief[kind] ?? oftenRewritten(in: series, or: briefKeys)
-            for request in routine + recreated { requests[places[request.start] ?? 0].isRoutine = true }
+            for request in routine + recreated { requests[indexes[request.start] ?? 0].isRoutine = true }
             guard let first = routine.first, let last = routine.last else { continue }
             guard recreated.count < series.count else { continue }
             let span = series.filter { (first.start...last.start).contains($0.start) }
@@ -69,7 +69,7 @@ struct Incidents {
                 ?? all.first { $0.revisions == name.revisions && $0.isDeletion }
                 ?? EarlierIncidents.losses(in: name.revisions, of: (requests + namespaces).flatMap(\.events))
         }
-        let inside = requests[(places[start] ?? 0)...].drop { $0.start < start }.prefix { $0.start <= end }
+        let inside = requests[(indexes[start] ?? 0)...].drop { $0.start < start }.prefix { $0.start <= end }
         guard inside.contains(where: { $0.start == start || $0.revisions.upperBound == end }) else { return nil }
         let chosen = inside.filter { !$0.isRoutine && (scope == .all || $0.isDeletion == (scope == .deleted)) }
         var incident = chosen.isEmpty ? nil : Incident(chosen.flatMap(\.events))
@@ -190,9 +190,9 @@ struct Incidents {
     /// What lies before and after a pause that is much longer than the others.
     private static func halves(of run: [Incident]) -> [[Incident]] {
         let pauses = zip(run, run.dropFirst()).map { $1.start - $0.start }
-        guard let longest = pauses.max(), let place = pauses.lastIndex(of: longest),
+        guard let longest = pauses.max(), let index = pauses.lastIndex(of: longest),
             longest > 2 * (pauses.sorted().dropLast().last ?? 0)
         else { return [] }
-        return [Array(run[...place]), Array(run[(place + 1)...])]
+        return [Array(run[...index]), Array(run[(index + 1)...])]
     }
 }

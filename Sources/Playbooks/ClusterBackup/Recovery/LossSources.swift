@@ -88,7 +88,7 @@ extension LostKeysSearch {
         guard let folder else {
             return [.state(.init(origin: .init(backup: from.name, isState: true), moment: moment))]
         }
-        if let moment, let place = folder.followed { return [.state(try await state(at: moment, of: place, from))] }
+        if let moment, let store = folder.followed { return [.state(try await state(at: moment, of: store, from))] }
         let identities = try await StepFailure.wrapping { [from] () async throws(BackupProblem) in
             try await from.reader.stores.identities(of: folder.backups)
         }
@@ -109,11 +109,11 @@ extension LostKeysSearch {
         }
         if let moment { return [.state(try await state(at: moment, among: backups, areOurs: ours != nil, from))] }
         let snapshots = backups.map(LossSource.state)
-        guard let place = folder.followed else {
+        guard let store = folder.followed else {
             // For a key that is named, a backup alone is enough.
             return namesKeys ? snapshots : [.changes(try await ownHistory(continuing: nil))] + snapshots
         }
-        var (stretches, states) = try await recent(in: place, from.reader)
+        var (stretches, states) = try await recent(in: store, from.reader)
         let current = stretches.lastIndex(where: \.isOfCluster)
         var own: [LossSource] = []
         do throws(StepFailure) {
@@ -173,8 +173,8 @@ extension LostKeysSearch {
     )
 
     /// Reads no more files than the search needs. It begins at a snapshot, so that it meets each file that a restore needs.
-    private func recent(in place: ContinuousBackupStore, _ reader: BackupReader) async throws(StepFailure) -> Stored {
-        var starts = place.histories.flatMap(\.snapshots).map(\.time).sorted(by: >).dropLast()
+    private func recent(in store: ContinuousBackupStore, _ reader: BackupReader) async throws(StepFailure) -> Stored {
+        var starts = store.histories.flatMap(\.snapshots).map(\.time).sorted(by: >).dropLast()
         if case .time(let time)? = since {
             starts = starts.filter { $0 <= time }.prefix(1)
         } else if !namesKeys {
@@ -183,12 +183,12 @@ extension LostKeysSearch {
         for (index, start) in starts.enumerated() where [0, 1, 7, 63].contains(index) {
             let held = HeldWarnings(display)
             // The clock of a follower dates both, but not in one instant.
-            let found = try await stored(in: place, since: start.adding(.seconds(-10)), reader, held)
+            let found = try await stored(in: store, since: start.adding(.seconds(-10)), reader, held)
             guard try await isEnough(found.stretches) else { continue }
             held.release()
             return found
         }
-        return try await stored(in: place, since: nil, reader, display)
+        return try await stored(in: store, since: nil, reader, display)
     }
 
     /// Whether earlier changes cannot alter what comes back.
@@ -212,11 +212,11 @@ extension LostKeysSearch {
     }
 
     private func stored(
-        in place: ContinuousBackupStore, since: Timestamp?, _ reader: BackupReader, _ display: any WorkDisplay
+        in store: ContinuousBackupStore, since: Timestamp?, _ reader: BackupReader, _ display: any WorkDisplay
     ) async throws(StepFailure) -> Stored {
         var (stretches, owners): ([LossSource.Stretch], [Int]) = ([], [])
         let scan = try await StepFailure.wrapping { () async throws(BackupProblem) in
-            try await ChangeScan(place, reader, of: selection, since: since, display) { lineage, event in
+            try await ChangeScan(store, reader, of: selection, since: since, display) { lineage, event in
                 switch event {
                 case .begins(let first):
                     stretches.append(.init(history: KeyHistory(from: first, to: incident?.revisions.upperBound)))
@@ -237,7 +237,7 @@ extension LostKeysSearch {
             let rival = lineages.indices.last(where: { $0 != last && lineages[$0].overlaps(lineages[last]) })
         {
             let addresses = [last, rival].map { "\(lineages[$0].histories[0].address)" }
-            throw .severalClusters(in: "\(place.address)", addresses[0], addresses[1])
+            throw .severalClusters(in: "\(store.address)", addresses[0], addresses[1])
         }
         var (found, states): ([LossSource.Stretch], [(LossSource.State, Bool)]) = ([], [])
         for (index, lineage) in lineages.enumerated() {
@@ -246,7 +246,7 @@ extension LostKeysSearch {
                 continue
             }
             let spans = lineage.histories.flatMap { history in
-                history.spans.map { (span: $0, backup: "\(lineages.count == 1 ? place.address : history.address)") }
+                history.spans.map { (span: $0, backup: "\(lineages.count == 1 ? store.address : history.address)") }
             }
             for (var stretch, owner) in zip(stretches, owners) where owner == index {
                 stretch.spans = spans.map { ($0.span.revisions, $0.backup) }

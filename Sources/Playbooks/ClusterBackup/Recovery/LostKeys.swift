@@ -122,12 +122,12 @@ package struct LostKeys: Sendable {
             }, omitted: max(entries.count - limit, 0) + omitted)
         record.states = states
         record.guess = guess
-        let places = Dictionary(zip(entries.prefix(limit).map(\.loss.key), 0..<limit)) { first, _ in first }
+        let indexes = Dictionary(zip(entries.prefix(limit).map(\.loss.key), 0..<limit)) { first, _ in first }
         let rows = [false, true].flatMap { kind in incidents.filter { $0.record.routine == kind }.prefix(max(limit, 50))
         }
         record.incidents = rows.map { row in
             var shown = row.record
-            shown.keys = row.losses.compactMap { places[$0.key] }.sorted()
+            shown.keys = row.losses.compactMap { indexes[$0.key] }.sorted()
             return shown
         }
         return record
@@ -137,15 +137,15 @@ package struct LostKeys: Sendable {
     package func chosen(by answer: String, shown: Int) -> [LostKey]? {
         let words = answer.split { $0 == "," || $0 == " " }
         if words == ["all"] { return proposed.isEmpty ? nil : proposed }
-        var places: Set<Int> = []
+        var indexes: Set<Int> = []
         for word in words {
             let ends = word.split(separator: "-", omittingEmptySubsequences: false).map { Int($0) }
             guard let first = ends.first ?? nil, let last = ends.last ?? nil, ends.count <= 2, first >= 1,
                 first <= last, last <= shown
             else { return nil }
-            places.formUnion(first...last)
+            indexes.formUnion(first...last)
         }
-        return places.isEmpty ? nil : places.sorted().map { entries[$0 - 1] }
+        return indexes.isEmpty ? nil : indexes.sorted().map { entries[$0 - 1] }
     }
 
     /// The states from which these keys are read, each with its keys.

@@ -10,15 +10,15 @@ extension LostKeysSearch {
     }
 
     /// A moment of a continuous backup; or of the cluster that it follows, if only that has the revision.
-    func state(at moment: Moment, of place: ContinuousBackupStore, _ from: BackupSource) async throws(StepFailure)
+    func state(at moment: Moment, of store: ContinuousBackupStore, _ from: BackupSource) async throws(StepFailure)
         -> LossSource.State
     {
         let named = LossSource.State(origin: .init(backup: from.name, isState: true), moment: moment)
         guard case .revision(let revision) = moment,
-            !place.histories.flatMap(\.spans).contains(where: { $0.revisions.contains(revision) })
+            !store.histories.flatMap(\.spans).contains(where: { $0.revisions.contains(revision) })
         else { return named }
         let lineages = try await StepFailure.wrapping { () async throws(BackupProblem) in
-            try await place.lineages(from.reader)
+            try await store.lineages(from.reader)
         }
         let live = try await header()
         guard let last = lineages.last, last.cluster == live.clusterID, last.lastRevision <= live.revision,

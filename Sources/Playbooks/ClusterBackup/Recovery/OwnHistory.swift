@@ -164,10 +164,10 @@ package struct OwnHistory: Sendable {
             let results = await concurrently(parts) { part -> Result<Int64?, StepFailure> in
                 do throws(StepFailure) {
                     let answer = try await cluster.evaluate(Txn(then: part.map { .get(Self.count(key, at: $0)) }))
-                    let place = answer.responses.lastIndex {
+                    let index = answer.responses.lastIndex {
                         if case .get(let read) = $0 { read.count > 0 } else { false }
                     }
-                    return .success(place.map { part.lowerBound + Int64($0) })
+                    return .success(index.map { part.lowerBound + Int64($0) })
                 } catch { return .failure(error) }
             }
             do throws(StepFailure) {

@@ -239,7 +239,7 @@ struct Restart: Action {
             if now.certificateFault != nil { return now.takesPart ? -1 : -2 }
             return !now.isWorking ? 3 : now.isLearner ? 0 : now.id == view.leader?.id ? 2 : 1
         }
-        return (-2...3).flatMap { place in members.filter { rank($0) == place } }
+        return (-2...3).flatMap { turn in members.filter { rank($0) == turn } }
     }
 
     /// Refuses to take away a member whose old connections are all that keeps it in the cluster.

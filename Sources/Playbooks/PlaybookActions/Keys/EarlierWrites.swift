@@ -27,10 +27,10 @@ struct EarlierWrites {
     mutating func calls(of pairs: KeyPairs) -> [Int: EarlierIntent] {
         guard !starts.isEmpty else { return [:] }
         var calls: [Int: EarlierIntent] = [:]
-        for place in pairs.indices {
-            let key = Array(pairs.key(at: place))
+        for index in pairs.indices {
+            let key = Array(pairs.key(at: index))
             current = starts[key] ?? current
-            calls[place] = current
+            calls[index] = current
             if key == current?.intent.keys?.last?.bytes { current = nil }
         }
         return calls
@@ -43,18 +43,18 @@ struct EarlierWrites {
         _ pairs: KeyPairs, _ calls: [Int: EarlierIntent], most: Int, _ cluster: ClusterReader
     ) async throws(StepFailure) -> Set<Int> {
         guard !calls.isEmpty else { return [] }
-        var (differing, written): ([(place: Int, exists: Bool)], Set<Int>) = ([], [])
-        try await cluster.look(for: pairs, most: most) { places, found in
-            for (place, found) in zip(places, found) where calls[place] != nil && found?.value != pairs[place].value {
-                differing.append((place, found != nil))
+        var (differing, written): ([(index: Int, exists: Bool)], Set<Int>) = ([], [])
+        try await cluster.look(for: pairs, most: most) { indexes, found in
+            for (index, found) in zip(indexes, found) where calls[index] != nil && found?.value != pairs[index].value {
+                differing.append((index, found != nil))
             }
         }
-        for (place, exists) in differing {
-            guard let call = calls[place], let first = call.intent.keys?.first else { continue }
+        for (index, exists) in differing {
+            guard let call = calls[index], let first = call.intent.keys?.first else { continue }
             // A call can have several transactions. Only the search for a key that does not exist takes long.
             guard exists || !lost.contains(first) else { continue }
-            if try await wasWritten(pairs[place], by: call, cluster) {
-                written.insert(place)
+            if try await wasWritten(pairs[index], by: call, cluster) {
+                written.insert(index)
             } else if !call.isMade, !exists {
                 // A transaction writes all of its keys or none.
                 lost.insert(first)

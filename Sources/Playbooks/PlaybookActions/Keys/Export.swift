@@ -40,7 +40,7 @@ struct Export: Action {
     @Argument("The revision to read; the newest by default.", in: 1 ... .max)
     var revision: Int64?
     @Argument("Replace an existing file.") var overwrite = false
-    @ArgumentGroup var place: NewBackupArguments
+    @ArgumentGroup var storage: NewBackupArguments
 
     enum Format: String, PlaybookEnum {
         case json, yaml
@@ -53,11 +53,11 @@ struct Export: Action {
     }
 
     var reads: [Subject] { [.keys(range.range.key, end: range.range.rangeEnd), .file(to)] }
-    var secretReferences: [SecretReference] { place.secretReferences }
+    var secretReferences: [SecretReference] { storage.secretReferences }
 
     func validate() -> [FieldProblem] {
         guard !to.isEmpty else { return [FieldProblem("to", "the file name is empty", code: .invalidText)] }
-        return address.problems("to") + place.validate()
+        return address.problems("to") + storage.validate()
     }
 
     private var address: BackupAddress { BackupAddress(new: to) }
@@ -71,7 +71,7 @@ struct Export: Action {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        try place.expectEncryption(of: address)
+        try storage.expectEncryption(of: address)
         var request = GetRequest(range.range)
         request.keysOnly = true
         request.limit = 50
@@ -81,7 +81,7 @@ struct Export: Action {
             count: answer.count - (try await locks(answer.header.revision, cluster)),
             revision: revision ?? answer.header.revision,
             sample: answer.keyValues)
-        let stores = try await place.stores(for: address, cluster)
+        let stores = try await storage.stores(for: address, cluster)
         do throws(BackupProblem) { try await stores.check(address, replacing: replaces(cluster)) } catch {
             throw StepFailure(error)
         }
@@ -105,7 +105,7 @@ struct Export: Action {
         let effect = Effect("export", .file(path: "\(address)", source: nil), after: KeyWords.count(seen.count))
         let isMisnamed = [".csv", ".tsv", ".env", ".properties"].contains(where: to.hasSuffix)
         let notes = isMisnamed ? ["\(to) is written as \(form.rawValue.uppercased()), regardless of its extension"] : []
-        return Prediction(effects: [effect], outputs: outputs, notes: notes.asNotes + place.notes(about: address))
+        return Prediction(effects: [effect], outputs: outputs, notes: notes.asNotes + storage.notes(about: address))
     }
 
     func act(
@@ -122,7 +122,7 @@ struct Export: Action {
     /// The file is created atomically and did not exist before.
     func settle(_ earlier: [EarlierIntent], _ cluster: ClusterReader) async throws(StepFailure) -> Settlement {
         guard !overwrite, let last = earlier.last, last.isOpen || last.isMade else { return .lookAgain }
-        guard case .file = BackupAddress(to), place.encryptFor.isEmpty, !place.compress else { return .lookAgain }
+        guard case .file = BackupAddress(to), storage.encryptFor.isEmpty, !storage.compress else { return .lookAgain }
         let count = await FileThread.shared.run { [to] () -> Int64? in
             var (file, count) = (KeyFileReader(path: to), Int64(0))
             do { while let pairs = try file.next() { count += Int64(pairs.count) } } catch { return nil }
@@ -135,8 +135,8 @@ struct Export: Action {
     }
 
     private func write(_ seen: Observation, _ executor: ChangeExecutor) async throws(StepFailure) -> Int64 {
-        let stores = try await place.stores(for: address, executor.reader)
-        return try await stores.write(address, replacing: replaces(executor.reader), as: place.encoding) {
+        let stores = try await storage.stores(for: address, executor.reader)
+        return try await stores.write(address, replacing: replaces(executor.reader), as: storage.encoding) {
             file async throws(StepFailure) in
             do { return try await write(seen, to: KeyFileWriter(file, isYAML: form == .yaml), executor) } catch {
                 throw StepFailure(changing: error)

@@ -70,13 +70,13 @@ struct Import: Action, ReadsFiles, ReadsKeys {
     @Argument("The number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
     var batch: Int64 = 127
     @Argument("Write many keys faster, and not in the order of the file.") var parallel = false
-    @ArgumentGroup var place: OldBackupArguments
+    @ArgumentGroup var storage: OldBackupArguments
 
     typealias Outputs = WrittenKeys
 
     static let traits: Set<ActionTrait> = [.comparesBeforeWriting, .writesGivenValues, .comparesMembers]
     var reads: [Subject] { [.keys([], end: [0])] + from.paths.map(Subject.file) }
-    var secretReferences: [SecretReference] { place.secretReferences }
+    var secretReferences: [SecretReference] { storage.secretReferences }
 
     func validate() -> [FieldProblem] {
         from.problems("from")
@@ -136,7 +136,7 @@ struct Import: Action, ReadsFiles, ReadsKeys {
     private func eachPart(
         of layers: [String], _ cluster: ClusterReader, _ take: (KeyPairs) async throws(StepFailure) -> Void
     ) async throws(StepFailure) -> PairWriter.Whole {
-        var file = try await place.keys(in: layers, adding: addPrefix, cluster)
+        var file = try await storage.keys(in: layers, adding: addPrefix, cluster)
         while let pairs = try await file.next() {
             guard !file.isCut else { throw .cut("\(from)") }
             try await take(pairs)

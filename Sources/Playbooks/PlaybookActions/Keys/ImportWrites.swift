@@ -11,7 +11,7 @@ struct ImportWrite: Sendable, Equatable {
 struct ImportWrites: RandomAccessCollection, Sendable, Equatable {
     /// The pairs of the file, also those that are not written.
     private let pairs: KeyPairs
-    private var places: [Int32] = []
+    private var positions: [Int32] = []
     /// The current pairs, by the place in the file.
     private var found: [Int32: KeyValue] = [:]
     /// The leases that replace those of the file, by the place in the file; 0 for none.
@@ -24,56 +24,56 @@ struct ImportWrites: RandomAccessCollection, Sendable, Equatable {
     /// All pairs, for a range without keys.
     init(filling pairs: KeyPairs) {
         self.pairs = pairs
-        places = pairs.indices.map { Int32($0) }
+        positions = pairs.indices.map { Int32($0) }
         fillVacantRange = true
     }
 
     var startIndex: Int { 0 }
-    var endIndex: Int { places.count }
+    var endIndex: Int { positions.count }
     /// How many of the keys exist.
     var foundCount: Int { found.count }
     /// The newest revision at which one of them was written; 0 if none exists.
     var newestFound: Int64 { found.values.lazy.map(\.modRevision).max() ?? 0 }
 
     subscript(index: Int) -> ImportWrite {
-        var pair = pairs[Int(places[index])]
-        if pair.lease != 0, let other = leases[places[index]] { pair.lease = other }
-        return ImportWrite(pair: pair, found: found[places[index]])
+        var pair = pairs[Int(positions[index])]
+        if pair.lease != 0, let other = leases[positions[index]] { pair.lease = other }
+        return ImportWrite(pair: pair, found: found[positions[index]])
     }
 
     /// The leases that the file has for these keys.
     var sourceLeases: Set<Int64> {
-        pairs.hasLeases ? Set(places.lazy.map { pairs.lease(at: Int($0)) }.filter { $0 != 0 }) : []
+        pairs.hasLeases ? Set(positions.lazy.map { pairs.lease(at: Int($0)) }.filter { $0 != 0 }) : []
     }
 
     /// Decides the lease of each key that has one in the file.
     ///
     /// - Parameter lease: returns the lease to write the key with, 0 for none; nil to leave the key out.
     mutating func chooseLeases(_ lease: (ImportWrite) -> Int64?) {
-        places = places.filter { place in
-            guard pairs.lease(at: Int(place)) != 0 else { return true }
-            leases[place] = lease(ImportWrite(pair: pairs[Int(place)], found: found[place]))
-            if leases[place] == nil { found[place] = nil }
-            return leases[place] != nil
+        positions = positions.filter { position in
+            guard pairs.lease(at: Int(position)) != 0 else { return true }
+            leases[position] = lease(ImportWrite(pair: pairs[Int(position)], found: found[position]))
+            if leases[position] == nil { found[position] = nil }
+            return leases[position] != nil
         }
     }
 
     /// Adds a pair of the file.
     ///
     /// - Parameter current: the pair that exists now; nil if there is none.
-    mutating func append(_ place: Int, replacing current: KeyValue?) {
-        places.append(Int32(place))
-        found[Int32(place)] = current
+    mutating func append(_ position: Int, replacing current: KeyValue?) {
+        positions.append(Int32(position))
+        found[Int32(position)] = current
     }
 
     /// The keys between which all others are; nil if there are none.
     var firstAndLastKey: (first: [UInt8], last: [UInt8])? {
-        guard var first = places.first.map(Int.init) else { return nil }
+        guard var first = positions.first.map(Int.init) else { return nil }
         var last = first
-        for place in places.lazy.map(Int.init) {
-            let key = pairs.key(at: place)
-            if key.lexicographicallyPrecedes(pairs.key(at: first)) { first = place }
-            if pairs.key(at: last).lexicographicallyPrecedes(key) { last = place }
+        for position in positions.lazy.map(Int.init) {
+            let key = pairs.key(at: position)
+            if key.lexicographicallyPrecedes(pairs.key(at: first)) { first = position }
+            if pairs.key(at: last).lexicographicallyPrecedes(key) { last = position }
         }
         return (Array(pairs.key(at: first)), Array(pairs.key(at: last)))
     }

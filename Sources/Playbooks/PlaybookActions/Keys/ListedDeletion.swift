@@ -34,9 +34,9 @@ struct ListedKeys: Sendable, Equatable {
         let pairs = KeyPairs(listed.lazy.map { KeyFile.Pair(key: $0, value: []) })
         // A key that was created after the step began to delete is not the one that the file means.
         let begun = cluster.earlierCalls.first { $0.isOpen || $0.isMade }?.intent.seen ?? .max
-        try await cluster.look(for: pairs, most: 128) { places, found in
-            for (place, pair) in zip(places, found) where pair?.createRevision ?? 0 <= begun {
-                add(pair, listed[place])
+        try await cluster.look(for: pairs, most: 128) { indexes, found in
+            for (index, pair) in zip(indexes, found) where pair?.createRevision ?? 0 <= begun {
+                add(pair, listed[index])
             }
         }
         if count > Self.mostEffects { effects = [] }

@@ -124,21 +124,21 @@ struct PairWriter: Sendable {
 
     /// - Parameter written: the places of pairs that the step has written before.
     private func sort(
-        _ places: [Int], of pairs: KeyPairs, _ found: [KeyValue?], except written: Set<Int> = [],
+        _ positions: [Int], of pairs: KeyPairs, _ found: [KeyValue?], except written: Set<Int> = [],
         into part: inout ImportPart
     ) {
-        for (place, found) in zip(places, found) {
+        for (position, found) in zip(positions, found) {
             let isEqual = found.map {
-                holds($0, pairs[place].value) && (!comparesLeases || $0.lease == pairs.lease(at: place))
+                holds($0, pairs[position].value) && (!comparesLeases || $0.lease == pairs.lease(at: position))
             }
-            if isEqual == true || written.contains(place) {
+            if isEqual == true || written.contains(position) {
                 part.equal += 1
-                part.unwritten.add(pairs.key(at: place))
+                part.unwritten.add(pairs.key(at: position))
             } else if found != nil, existing == .keep {
-                part.kept.append(pairs[place].key)
-                part.unwritten.add(pairs.key(at: place))
+                part.kept.append(pairs[position].key)
+                part.unwritten.add(pairs.key(at: position))
             } else {
-                part.writes.append(place, replacing: found)
+                part.writes.append(position, replacing: found)
             }
         }
     }

@@ -73,7 +73,7 @@ struct RestoreKeys: Action, ReadsFiles {
     @Argument("Attach each key to its original lease, which is granted again if it has ended.") var leases: Bool?
     @Argument("Attach each key to its original lease if that still exists, and write the other keys without a lease.")
     var livingLeases: Bool?
-    @ArgumentGroup var place: OldBackupArguments
+    @ArgumentGroup var storage: OldBackupArguments
 
     static let constraints: [FieldConstraint] = [
         .exactlyOne(["key", "prefix", "keys"]), .excludes("at", ["revision"]), .requires("at", ["from"]),
@@ -86,12 +86,12 @@ struct RestoreKeys: Action, ReadsFiles {
     var reads: [Subject] {
         [.keys([], end: [0]), .leases] + ([from] + also.map(\.from)).compactMap { $0.map(Subject.file) }
     }
-    var secretReferences: [SecretReference] { place.secretReferences }
+    var secretReferences: [SecretReference] { storage.secretReferences }
     var sourceFiles: [String] { ([from] + also.map(\.from)).compactMap(\.self) }
 
     func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String {
         let revision = file == from ? revision : also.first { $0.from == file }?.revision
-        return try await place.content(of: file, at: Moment(at: file == from ? at : nil, revision: revision), cluster)
+        return try await storage.content(of: file, at: Moment(at: file == from ? at : nil, revision: revision), cluster)
     }
 
     func validate() -> [FieldProblem] {
@@ -327,7 +327,7 @@ struct RestoreKeys: Action, ReadsFiles {
     private func read(_ part: Part, _ cluster: ClusterReader) async throws(StepFailure) -> Past {
         guard let from = part.from else { return Past(keys: try await history(of: [part], cluster)) }
         let moment = Moment(at: part.time, revision: part.revision)
-        let backup = try await place.open(from, at: moment, cluster) {
+        let backup = try await storage.open(from, at: moment, cluster) {
             // A cluster that does not say who it is has no backups of its own.
             let view = try? await cluster.view()
             return ConnectedCluster(id: view?.id ?? 0, members: Set(view?.members.map(\.id) ?? []))

@@ -64,7 +64,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     @Argument("What to do with a key whose lease this cluster does not have.") var missingLease = MissingLease.fail
     @Argument("The number of keys in one transaction; fewer if the server accepts fewer.", in: 1...10_000)
     var batch: Int64 = 127
-    @ArgumentGroup var place: OldBackupArguments
+    @ArgumentGroup var storage: OldBackupArguments
 
     struct Outputs: OutputSet {
         @Output("Whether any key was written or deleted.") var changed: Bool?
@@ -76,7 +76,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     static let constraints: [FieldConstraint] = [.atLeastOne(["from", "keys"]), .requires("add-prefix", ["from"])]
 
     var reads: [Subject] { [.keys(range.key, end: range.rangeEnd)] + sourceFiles.map(Subject.file) }
-    var secretReferences: [SecretReference] { place.secretReferences + secretValues.references }
+    var secretReferences: [SecretReference] { storage.secretReferences + secretValues.references }
     var secretValues: [SecretValue] { keys?.compactMap { SecretValue($0.value.content, of: $0.key.bytes) } ?? [] }
 
     func validate() -> [FieldProblem] {
@@ -95,10 +95,10 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
 
     /// The files with their added prefix, and over them the keys of the playbook.
     private func source(_ cluster: ClusterReader) async throws(StepFailure) -> KeyFileSource {
-        guard let keys else { return try await place.keys(in: sourceFiles, adding: addPrefix, cluster) }
+        guard let keys else { return try await storage.keys(in: sourceFiles, adding: addPrefix, cluster) }
         var all = KeyFileSource(keys.map { KeyFile.Pair(key: $0.key.bytes, value: $0.value.bytes) }, name: sourceName)
         if from != nil {
-            let files = try await place.keys(in: sourceFiles, adding: addPrefix, cluster)
+            let files = try await storage.keys(in: sourceFiles, adding: addPrefix, cluster)
             all = try await KeyFileSource(layers: [files, all], name: sourceName)
         }
         all.leaveOutOfDigest(secretValues.keys)
@@ -106,7 +106,7 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
     }
 
     func content(of file: String, _ cluster: ClusterReader) async throws(StepFailure) -> String {
-        var source = KeySource(try await place.keys(in: [file], adding: addPrefix, cluster), below: prefix.bytes)
+        var source = KeySource(try await storage.keys(in: [file], adding: addPrefix, cluster), below: prefix.bytes)
         var keys = KeyTally()
         while let pair = try await source.next() { keys.add(pair.key) }
         // One of several layers may well be empty.

@@ -212,9 +212,9 @@ struct RebuildProof: Sendable {
         var layout = run.seen.layout
         layout.hosts = wrong.map(\.0)
         try await run.perform(.stop, layout, run.seen.script)
-        let places = wrong.map { "\($0.name):\($1.facts["directory"] ?? "")" }.joined(separator: ", ")
+        let locations = wrong.map { "\($0.name):\($1.facts["directory"] ?? "")" }.joined(separator: ", ")
         throw StepFailure(
-            .failed, "etcd is not running with the new data in \(places), so this step has stopped etcd there",
+            .failed, "etcd is not running with the new data in \(locations), so this step has stopped etcd there",
             help: """
                 read the log of etcd there. If etcd failed to start, correct the cause and resume. If etcd uses a \
                 different data directory, correct the script and start a new run

@@ -86,13 +86,13 @@ struct RebuildRun: Sendable {
         }
         if !kept.isEmpty {
             executor.note("the old data is kept in \(kept.joined(separator: ", "))")
-            let place = seen.pods == nil ? "" : " in the data directory"
+            let location = seen.pods == nil ? "" : " in the data directory"
             let hasLog = replies.contains { $0.facts["log"] != nil }
             let log = hasLog ? " replace the .wal files with those in before-\(script.stamp)," : ""
             executor.note(
                 """
                 to undo the rebuild, stop etcd on all hosts; on the hosts that have old data, move the directory \
-                member away, rename member.before-\(script.stamp) to member\(place),\(log) and start etcd
+                member away, rename member.before-\(script.stamp) to member\(location),\(log) and start etcd
                 """)
         }
         try await RebuildProof(run: self, proof: proof).establish()

@@ -49,11 +49,11 @@ enum MigrationState {
             let found = answer.responses.map { response -> KeyValue? in
                 if case .get(let read) = response { read.keyValues.first } else { nil }
             }
-            for (place, key) in chunk.enumerated() where found.count > 2 * place + 1 {
+            for (position, key) in chunk.enumerated() where found.count > 2 * position + 1 {
                 pairs.append(
                     MigrationPair(
-                        path: key.path, key: key.key, found: found[2 * place],
-                        mark: found[2 * place + 1].flatMap { MigrationMark($0) }))
+                        path: key.path, key: key.key, found: found[2 * position],
+                        mark: found[2 * position + 1].flatMap { MigrationMark($0) }))
             }
             rest = rest.dropFirst(size)
         }

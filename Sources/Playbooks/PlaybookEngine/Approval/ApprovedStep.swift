@@ -58,8 +58,8 @@ struct ApprovedStep: Sendable {
         if step.isUnknown { leeway = .anything }
         if [.planned, .may].contains(step.status), !step.outputs.isEmpty { runs = true }
         if let source = review?.source { sources.insert(source) }
-        for (place, record) in step.effects.enumerated() {
-            let binding = review?.effects[place] ?? .init()
+        for (position, record) in step.effects.enumerated() {
+            let binding = review?.effects[position] ?? .init()
             add(
                 ApprovedEffect(
                     number: effects.count, record: record, version: saved.savedPlan, binding: binding,

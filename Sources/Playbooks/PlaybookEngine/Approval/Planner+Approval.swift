@@ -24,11 +24,11 @@ extension Planner {
     }
 
     /// Checks the predicted effects of a step, before they are applied to the model.
-    mutating func compareWithReview(_ ready: any PlannedAction, of planned: PlannedStep, _ place: Placement) async {
+    mutating func compareWithReview(_ ready: any PlannedAction, of planned: PlannedStep, _ placement: Placement) async {
         let number = planned.step.number
         guard let approval = savedApproval, var context = try? modelContext(of: planned.step) else { return }
-        context.review.severity = configuration.severity(at: place)
-        context.review.followsFailure = place.isConditional
+        context.review.severity = configuration.severity(at: placement)
+        context.review.followsFailure = placement.isConditional
         do throws(StepFailure) {
             var made: ReviewedResult.Made = [:]
             for effect in ready.effects {
@@ -52,7 +52,7 @@ extension Planner {
             let due = approved.effects(of: planned.record.item)
             let missing = try await comparison.result.missing(of: due, by: ready, making: made, ClusterReader(context))
             // If the items can differ, another iteration may make an effect instead.
-            if place.hasFixedItems { comparison.missing += missing.map { "\(planned.record.name) \($0.words)" } }
+            if placement.hasFixedItems { comparison.missing += missing.map { "\(planned.record.name) \($0.words)" } }
         } catch { comparison.differences.append("\(planned.record.name) cannot be compared: \(error.message)") }
     }
 
@@ -119,18 +119,20 @@ extension Planner {
         if let keys = effect.contents.keys, keys.entries.count == keys.count, boundKeys + keys.count <= 100_000 {
             binding.keys = keys.entries.map { isOpen ? $0.digestOfKey : $0.digest }
             boundKeys += keys.count
-            let expiries = keys.entries.enumerated().compactMap { place, entry in entry.expiry.map { (place, $0) } }
+            let expiries = keys.entries.enumerated().compactMap { placement, entry in
+                entry.expiry.map { (placement, $0) }
+            }
             if !expiries.isEmpty { binding.expiries = Dictionary(uniqueKeysWithValues: expiries) }
         }
         return binding
     }
 
     /// How far a run is held to the predicted effects of a step; nil if the plan does not expect them.
-    func need(of planned: PlannedStep, _ ready: any PlannedAction, _ place: Placement) -> SavedPlan.Review.Need? {
+    func need(of planned: PlannedStep, _ ready: any PlannedAction, _ placement: Placement) -> SavedPlan.Review.Need? {
         guard planned.uncertainties == [], planned.step.expectedError == nil, !writesSource(of: ready) else {
             return nil
         }
-        guard !place.comesAlways else { return .beforeRun }
+        guard !placement.comesAlways else { return .beforeRun }
         guard external.latest != nil else { return planned.record.status == .planned ? .always : .beforeRun }
         // The playbook may ask what others have done meanwhile: with a condition, or with the comparisons of a txn.
         return changes.areOpen || ready.outputs[CommonOutput.succeeded] != nil ? .beforeRun : .ifStepRuns

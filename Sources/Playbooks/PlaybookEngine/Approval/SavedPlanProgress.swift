@@ -41,7 +41,7 @@ struct SavedPlanProgress {
     }
 
     /// Notes the key for which a step has waited, or which a group has polled. Later steps may replace or delete that answer.
-    func acceptAnswer(to step: PlaybookStep, _ outputs: [String: Value], _ place: Placement, _ scope: RunScope) {
+    func acceptAnswer(to step: PlaybookStep, _ outputs: [String: Value], _ placement: Placement, _ scope: RunScope) {
         func onlyReads(_ step: PlaybookStep) -> Bool {
             configuration.catalog.action(named: step.action)?.changesCluster != true
         }
@@ -50,7 +50,7 @@ struct SavedPlanProgress {
             onlyReads(step)
         else { return }
         var key = outputs[CommonOutput.key]?.text.map { Array($0.utf8) }
-        if key == nil, let group = configuration.playbook.allSteps.first(where: { $0.number == place.parent }),
+        if key == nil, let group = configuration.playbook.allSteps.first(where: { $0.number == placement.parent }),
             group.retry != nil,
             group.withInner.allSatisfy(onlyReads)
         {

@@ -20,8 +20,8 @@ extension Effect {
 }
 
 extension RunConfiguration {
-    func severity(at place: Placement) -> Severity {
-        Severity(isOfCommand: consent.isOfCommand, isInLoop: place.iteration != nil)
+    func severity(at placement: Placement) -> Severity {
+        Severity(isOfCommand: consent.isOfCommand, isInLoop: placement.iteration != nil)
     }
 
     /// Whether an action may delete users or roles, or disable authentication, and that needs a confirmation.

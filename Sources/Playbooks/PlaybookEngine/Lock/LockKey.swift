@@ -129,9 +129,9 @@ enum Holding: Sendable {
         }
     }
 
-    fileprivate var place: String {
+    fileprivate var location: String {
         switch self {
-        case .key(let place, _), .file(let place, _): place
+        case .key(let location, _), .file(let location, _): location
         }
     }
 
@@ -164,7 +164,7 @@ extension StepFailure {
         let who = other.holder?.words ?? "an unknown client"
         let state = waited.map { "still held after \($0)" } ?? "held"
         let help = waited == nil ? "try again later, or wait with --lock-timeout; \(other.ends)" : other.ends
-        return StepFailure(.locked, "the run lock \(other.place) is \(state): \(who)", help: help)
+        return StepFailure(.locked, "the run lock \(other.location) is \(state): \(who)", help: help)
             .explained(by: other.remedy(state))
     }
 }

@@ -27,8 +27,8 @@ struct LookAhead: Sendable {
     fileprivate static let window = 64
 
     /// Takes what was prepared for a step.
-    mutating func take(_ step: PlaybookStep, at place: Placement) -> Ready? {
-        ready.removeValue(forKey: Turn(step: step.number, iteration: step.loop == nil ? 0 : place.iteration ?? 0))
+    mutating func take(_ step: PlaybookStep, at placement: Placement) -> Ready? {
+        ready.removeValue(forKey: Turn(step: step.number, iteration: step.loop == nil ? 0 : placement.iteration ?? 0))
     }
 }
 

@@ -144,15 +144,15 @@ package struct PlannedStep: Sendable {
         var mayChangeKeys: Bool { mayChange && reach?.contains { $0.keyRange != nil } != false }
     }
 
-    init(_ step: PlaybookStep, _ place: Placement) {
+    init(_ step: PlaybookStep, _ placement: Placement) {
         self.step = step
-        record = StepRecord(step, place)
-        path = place.path(of: step)
-        isConditional = place.isConditional
+        record = StepRecord(step, placement)
+        path = placement.path(of: step)
+        isConditional = placement.isConditional
         isCertain = false
-        failureEffect = place.isConditional ? .isRescued : place.failureEffect
-        mayNotBeReached = !place.uncertainties.isEmpty
-        retried = place.retry.classes
+        failureEffect = placement.isConditional ? .isRescued : placement.failureEffect
+        mayNotBeReached = !placement.uncertainties.isEmpty
+        retried = placement.retry.classes
     }
 
     /// Whether the step changes or may change the cluster.

@@ -8,10 +8,10 @@ extension Planner {
     /// - Parameter assumed: those of the uncertainties that are about passwords, which a recorded state lacks.
     mutating func record(
         _ ready: any PlannedAction, of action: any Action, in planned: inout PlannedStep, _ uncertainties: [String],
-        assuming assumed: [String], _ place: Placement
+        assuming assumed: [String], _ placement: Placement
     ) async {
         let step = planned.step
-        let possible = possibleEffects(of: ready, step, place, hasDoubt: !uncertainties.isEmpty)
+        let possible = possibleEffects(of: ready, step, placement, hasDoubt: !uncertainties.isEmpty)
         let doubt = uncertainties.first ?? (possible.isEmpty ? nil : "the block may fail partway through")
         var outputs = possible.isEmpty ? knownOutputs(of: ready, action) : [:]
         let followsChanges = changes.touched.step(touching: action.reads(in: view)) != nil
@@ -23,10 +23,10 @@ extension Planner {
         // This looks at all arguments, and a batch has as many of them as it has effects.
         let openValue = (ready.effects + possible).contains { $0.value != nil } ? valueMayDiffer(step) : nil
         for effect in ready.effects + possible + further {
-            record(effect, naming: ready.edits.memberName, openValue: openValue, in: &planned, place)
+            record(effect, naming: ready.edits.memberName, openValue: openValue, in: &planned, placement)
         }
         for index in ready.effects.indices where configuration.reporting.isSaved {
-            planned.review.effects[index].need = need(of: planned, ready, place)
+            planned.review.effects[index].need = need(of: planned, ready, placement)
         }
         if configuration.reporting.isSaved, let content = ready.content, openValue == nil, !writesSource(of: ready) {
             planned.review.source = content.text
@@ -42,7 +42,7 @@ extension Planner {
         planned.confirmedLater.formUnion(further.map(\.id))
         // Whatever the passwords are, the step leaves the same users, roles and permissions.
         let isCertain = uncertainties == assumed && possible.isEmpty && planned.record.status != .refused
-        apply(ready, possible, of: &planned, isCertain: isCertain, place)
+        apply(ready, possible, of: &planned, isCertain: isCertain, placement)
         if let id = model.newID, planned.isInModel { outputs[CommonOutput.id] = .string(String(id, radix: 16)) }
         if doubt == nil { scope.expect(step, outputs: outputs) }
         // Reports show these estimates, but no later step is planned on them.
@@ -83,10 +83,10 @@ extension Planner {
     /// Applies a step to the model. One with a doubt is applied too, so that later steps show what is likely.
     private mutating func apply(
         _ ready: any PlannedAction, _ possible: [Effect], of planned: inout PlannedStep, isCertain: Bool,
-        _ place: Placement
+        _ placement: Placement
     ) {
         let step = planned.step
-        let happens = model.isComplete ? step.expectedError == nil : !place.isConditional
+        let happens = model.isComplete ? step.expectedError == nil : !placement.isConditional
         let ofRun =
             step.argumentsNameRun
             ? [configuration.runID, configuration.started.stamp, "\(configuration.started)"] : []
@@ -127,7 +127,8 @@ extension Planner {
 
     /// - Parameter openValue: why the run may write another value; nil if it writes the planned one.
     private mutating func record(
-        _ effect: Effect, naming name: String?, openValue: String?, in planned: inout PlannedStep, _ place: Placement
+        _ effect: Effect, naming name: String?, openValue: String?, in planned: inout PlannedStep,
+        _ placement: Placement
     ) {
         var effect = effect
         if let doubt = planned.record.doubt { effect.certainty = .may(doubt) }
@@ -142,8 +143,8 @@ extension Planner {
         if let note = reason.map({ StepNote($0) }), !planned.record.notes.contains(note) {
             planned.record.notes.append(note)
         }
-        let refusal = judge(effect, naming: name, in: &planned, place)
-        let severity = configuration.severity(at: place)
+        let refusal = judge(effect, naming: name, in: &planned, placement)
+        let severity = configuration.severity(at: placement)
         var record = EffectRecord(
             effect, kind: severity.kind(of: effect), outcome: refusal == nil ? .planned : .refused)
         // The later of the two is the last to be compacted.
@@ -166,7 +167,7 @@ extension Planner {
 
     /// Checks the guards of an effect in the simulated cluster. Returns the refusal, or nil.
     private mutating func judge(
-        _ effect: Effect, naming name: String?, in planned: inout PlannedStep, _ place: Placement
+        _ effect: Effect, naming name: String?, in planned: inout PlannedStep, _ placement: Placement
     ) -> StepFailure? {
         if let lock = effect.change.ownLock(configuration.playbook.lock.key) { return lock }
         guard var simulation else { return nil }
@@ -176,7 +177,7 @@ extension Planner {
             guard verdict.ruling == .refuses, refusal == nil else { continue }
             let again =
                 (external.waitedFor ?? changes.mayHaveAddedVoter).map { "after \"\($0)\"" }
-                ?? (place.isConditional ? "before the step" : nil)
+                ?? (placement.isConditional ? "before the step" : nil)
             if let again {
                 planned.record.notes.append(
                     "guard \(verdict.name) would refuse now (\(verdict.detail)); it is checked again \(again)")
@@ -191,7 +192,7 @@ extension Planner {
         {
             simulation.restoreMargin(of: before)
         }
-        if let lost, refusal == nil, !place.isConditional {
+        if let lost, refusal == nil, !placement.isConditional {
             if let adding = changes.mayHaveAddedVoter {
                 planned.record.notes.append("not counting the voter that \"\(adding)\" may add: \(lost)")
             } else {

@@ -13,9 +13,9 @@ extension StepFailure {
 /// Loops in a plan: the iterations that are known now.
 extension Planner {
     mutating func begin(
-        _ loop: StepLoop, of step: PlaybookStep, _ place: inout Placement
+        _ loop: StepLoop, of step: PlaybookStep, _ placement: inout Placement
     ) async throws(StepOutcome) -> LoopRest {
-        let path = place.path(of: step)
+        let path = placement.path(of: step)
         if let values = earlierRun?.known(\.loop, at: path)?.values { return LoopRest(values, of: step, configuration) }
         switch LoopItems.bind(loop.node, in: scope.current) {
         case .bound(.values(let values)):
@@ -49,14 +49,14 @@ extension Planner {
                 let which = members.isEmpty ? "its members are" : "further members may be"
                 let outcome = StepOutcome.unlikely("\(which) chosen during the run, after step \"\(earlier)\"")
                 guard !members.isEmpty else { throw outcome }
-                loops.open.append((step, place, outcome))
+                loops.open.append((step, placement, outcome))
             }
             // The model has the members. Who leads only decides their order.
             let isExact = model.isComplete && choice.where == nil
             let earlier =
                 isExact ? changes.uncertain.step(touching: [.memberList]) : changes.touched.step(touching: choice.reads)
             if !members.isEmpty, let earlier {
-                place.uncertainties.append(
+                placement.uncertainties.append(
                     "step \"\(earlier)\" changes state that determines which members this step selects")
             }
             return .members(choice, members)
@@ -77,7 +77,7 @@ extension Planner {
     }
 
     mutating func next(
-        in rest: inout LoopRest, of step: PlaybookStep, _ place: Placement, at path: StepPath
+        in rest: inout LoopRest, of step: PlaybookStep, _ placement: Placement, at path: StepPath
     ) async throws(StepOutcome) -> LoopIteration? {
         guard planned.count < StepLoop.mostSteps else { throw .failed(StepFailure.endless) }
         switch rest {
@@ -94,20 +94,20 @@ extension Planner {
         }
     }
 
-    mutating func visitEmpty(_ step: PlaybookStep, _ place: Placement) {
-        var planned = PlannedStep(step, place)
-        planned.record.status = place.uncertainties.isEmpty ? .planned : .may
+    mutating func visitEmpty(_ step: PlaybookStep, _ placement: Placement) {
+        var planned = PlannedStep(step, placement)
+        planned.record.status = placement.uncertainties.isEmpty ? .planned : .may
         planned.record.notes = [.emptyLoop]
-        planned.record.doubt = place.uncertainties.first
+        planned.record.doubt = placement.uncertainties.first
         for step in step.withInner {
-            if let id = scope.id(of: step) { uncertainSteps[id, default: []].formUnion(place.uncertainties) }
+            if let id = scope.id(of: step) { uncertainSteps[id, default: []].formUnion(placement.uncertainties) }
         }
         finish(planned)
     }
 
     mutating func leave(_ loop: StepLoop, outside: RunScope, _ results: LoopResults) {
         if loops.open.last?.step.loop?.node.range == loop.node.range, let open = loops.open.popLast() {
-            addAll(open.step, open.place, open.outcome)
+            addAll(open.step, open.placement, open.outcome)
         }
         leaveScope(of: loop, for: outside)
     }
@@ -118,11 +118,12 @@ extension Planner {
     }
 
     mutating func breakOff(
-        _ loop: StepLoop, of step: PlaybookStep, _ place: Placement, because problem: StepOutcome, left: [Placement],
+        _ loop: StepLoop, of step: PlaybookStep, _ placement: Placement, because problem: StepOutcome,
+        left: [Placement],
         outside: RunScope
     ) -> StepFailure? {
         let index = planned.count
-        addAll(step, place, problem)
+        addAll(step, placement, problem)
         leaveScope(of: loop, for: outside)
         return end(at: index)
     }

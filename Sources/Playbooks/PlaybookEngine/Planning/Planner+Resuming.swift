@@ -11,9 +11,9 @@ extension Planner {
     ///
     /// - Returns: whether the step needs no plan. Key writes have no guards, and read the keys again when they run.
     ///   They matter only if a file of keys must be compared with what was approved.
-    mutating func recall(_ step: PlaybookStep, _ place: Placement) -> Bool {
+    mutating func recall(_ step: PlaybookStep, _ placement: Placement) -> Bool {
         guard let earlierRun else { return false }
-        guard let done = earlierRun.known(\.step, at: place.path(of: step)) else {
+        guard let done = earlierRun.known(\.step, at: placement.path(of: step)) else {
             guard configuration.history?.header.sources == nil,
                 configuration.catalog.action(named: step.action)?.has(.comparesBeforeWriting) == true
             else { return false }
@@ -29,25 +29,25 @@ extension Planner {
 
     /// Notes the secrets in the values of a step that can still run. As in a new run, those of a step whose failure the
     /// playbook handles are not needed in advance.
-    mutating func noteRemainingSecrets(of step: PlaybookStep, _ place: Placement) {
+    mutating func noteRemainingSecrets(of step: PlaybookStep, _ placement: Placement) {
         guard let earlierRun, configuration.playbook.mayWriteSecrets,
-            earlierRun.known(\.step, at: place.path(of: step)) == nil
+            earlierRun.known(\.step, at: placement.path(of: step)) == nil
         else { return }
-        if earlierRun.earlierAttempt(at: place.path(of: step)).calls.isEmpty {
-            do throws(StepOutcome) { _ = try condition(of: step, place) } catch {
+        if earlierRun.earlierAttempt(at: placement.path(of: step)).calls.isEmpty {
+            do throws(StepOutcome) { _ = try condition(of: step, placement) } catch {
                 if error.status == .skipped, let id = scope.id(of: step) { statuses[id] = .skipped }
                 guard error.status == .undetermined else { return }
             }
         }
-        guard !place.isConditional, place.failureEffect == .endsRun, step.onFailure == .stop else { return }
+        guard !placement.isConditional, placement.failureEffect == .endsRun, step.onFailure == .stop else { return }
         remainingSecrets += secretsOfValues(of: step)
     }
 
     /// The uncertainties of a group that the run had started; nil if it had not.
-    func entered(_ step: PlaybookStep, _ place: Placement) throws(StepOutcome) -> [String]? {
-        guard let before = earlierRun?.known(\.group, at: place.path(of: step)) else { return nil }
+    func entered(_ step: PlaybookStep, _ placement: Placement) throws(StepOutcome) -> [String]? {
+        guard let before = earlierRun?.known(\.group, at: placement.path(of: step)) else { return nil }
         guard before.decision == .entered else { throw .skipped(before.reason?.message ?? "its group has ended") }
-        return place.uncertainties
+        return placement.uncertainties
     }
 
     /// The members that a loop iterates over: first those that the run has reached, in its order, then the others in

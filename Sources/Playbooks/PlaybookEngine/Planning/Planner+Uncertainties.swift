@@ -119,10 +119,10 @@ extension Planner {
     /// The changes for which earlier steps may leave work, although the model has none. The plan announces them, so that a
     /// saved plan allows them. They never make a guard refuse the plan, because they may not be needed.
     func possibleEffects(
-        of ready: any PlannedAction, _ step: PlaybookStep, _ place: Placement, hasDoubt: Bool
+        of ready: any PlannedAction, _ step: PlaybookStep, _ placement: Placement, hasDoubt: Bool
     ) -> [Effect] {
         // A cleanup also runs if only a part of its block has, and the model has all of it.
-        let isCleanUp = model.isComplete && (place.comesAlways || place.isConditional)
+        let isCleanUp = model.isComplete && (placement.comesAlways || placement.isConditional)
         guard earlierRun == nil, !changes.touched.isEmpty, hasDoubt || isCleanUp else { return [] }
         let earlier = EarlierSteps { subject in
             let isExact = model.isComplete && subject.isInModel && !isCleanUp
@@ -250,12 +250,12 @@ extension Effect {
 /// Whether a step runs, as far as a plan can know: its `needs`, `when` and `require`.
 extension Planner {
     /// Throws if the step will not run; otherwise returns what that still depends on.
-    func condition(of step: PlaybookStep, _ place: Placement) throws(StepOutcome) -> [String] {
+    func condition(of step: PlaybookStep, _ placement: Placement) throws(StepOutcome) -> [String] {
         for need in step.needs where statuses[need] == .skipped {
             throw .skipped("it needs step \"\(need)\", which is skipped")
         }
         // The uncertainties of the place hold for both steps, so only others count.
-        var uncertainties = step.needs.filter { uncertainSteps[$0]?.isSubset(of: place.uncertainties) == false }
+        var uncertainties = step.needs.filter { uncertainSteps[$0]?.isSubset(of: placement.uncertainties) == false }
             .map { "it needs step \"\($0)\", which may not succeed" }
         if let when = step.when {
             switch when.evaluate(in: scope.current) {

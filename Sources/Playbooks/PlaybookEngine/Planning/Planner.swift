@@ -109,12 +109,12 @@ package struct Planner: PlaybookWalk {
     // MARK: Walking through the playbook
 
     // Time limits, signals and lost locks matter only in a run.
-    mutating func stopReason(before path: StepPath, _ place: Placement) -> StepFailure? { nil }
+    mutating func stopReason(before path: StepPath, _ placement: Placement) -> StepFailure? { nil }
 
-    func goesOn(after failure: StepFailure, _ place: inout Placement) -> Bool {
-        if !place.isConditional {
-            place.isConditional = true
-            place.uncertainties.append(failure.message)
+    func goesOn(after failure: StepFailure, _ placement: inout Placement) -> Bool {
+        if !placement.isConditional {
+            placement.isConditional = true
+            placement.uncertainties.append(failure.message)
         }
         return true
     }
@@ -124,22 +124,22 @@ package struct Planner: PlaybookWalk {
             && !planned.contains(where: \.changesCluster)
     }
 
-    mutating func addUnreached(_ step: PlaybookStep, _ place: Placement) {
-        planned += step.placed(place).map { PlannedStep($0.step, $0.place) }
+    mutating func addUnreached(_ step: PlaybookStep, _ placement: Placement) {
+        planned += step.placed(placement).map { PlannedStep($0.step, $0.placement) }
     }
 
     func reasonToLeaveOut(_ step: PlaybookStep) -> String? { configuration.selection.leftOut[step.number] }
 
-    mutating func leaveOut(_ step: PlaybookStep, _ place: Placement, because reason: String) {
-        addAll(step, place, .skipped(reason))
+    mutating func leaveOut(_ step: PlaybookStep, _ placement: Placement, because reason: String) {
+        addAll(step, placement, .skipped(reason))
     }
 
-    mutating func visitAction(_ step: PlaybookStep, _ place: Placement) async -> StepFailure? {
-        let early = ahead.take(step, at: place)
-        noteRemainingSecrets(of: step, place)
-        if recall(step, place) { return nil }
+    mutating func visitAction(_ step: PlaybookStep, _ placement: Placement) async -> StepFailure? {
+        let early = ahead.take(step, at: placement)
+        noteRemainingSecrets(of: step, placement)
+        if recall(step, placement) { return nil }
         let index = planned.count
-        await planAction(step, place, early)
+        await planAction(step, placement, early)
         return end(at: index)
     }
 
@@ -188,18 +188,18 @@ package struct Planner: PlaybookWalk {
         return view
     }
 
-    private mutating func planAction(_ step: PlaybookStep, _ place: Placement, _ early: LookAhead.Ready?) async {
-        var planned = PlannedStep(step, place)
+    private mutating func planAction(_ step: PlaybookStep, _ placement: Placement, _ early: LookAhead.Ready?) async {
+        var planned = PlannedStep(step, placement)
         var bound: (any Action)?
         do throws(StepOutcome) {
             if let unled, changesCluster(step) { throw StepOutcome(unled) }
             if configuration.survey.replacesCluster, let waitedFor = external.waitedFor {
                 throw StepOutcome.undetermined("it follows \"\(waitedFor)\"")
             }
-            let before = earlierRun?.earlierAttempt(at: place.path(of: step)) ?? EarlierAttempt()
+            let before = earlierRun?.earlierAttempt(at: placement.path(of: step)) ?? EarlierAttempt()
             var uncertainties =
-                place.uncertainties
-                + (before.calls.isEmpty ? try condition(of: step, place) : ["the run was interrupted in this step"])
+                placement.uncertainties
+                + (before.calls.isEmpty ? try condition(of: step, placement) : ["the run was interrupted in this step"])
             planned.uncertainties = uncertainties
             try checkTime(of: step)
             try await checkLease(of: step)
@@ -227,16 +227,16 @@ package struct Planner: PlaybookWalk {
             planned.unknown.mayFindOtherFile = writer != nil && changesCluster(step)
             if !recordExpectedFailure(found.outcome, in: &planned, uncertainties) {
                 let ready = try settled(found.outcome, uncertainties + excuse)
-                await compareWithReview(ready, of: planned, place)
+                await compareWithReview(ready, of: planned, placement)
                 if let expected = step.expectedError { uncertainties.append("\(expected.words) is expected") }
                 planned.action = ready
                 // A run can reuse only an observation of the cluster itself.
                 let isFixed =
                     uncertainties.isEmpty && step.login == nil && !step.argumentsReadTheRun
                     && changes.touched.step(touching: reads) == nil
-                planned.isCertain = isFixed && !place.isRepeated
-                planned.isCertainIteration = isFixed && place.iteration != nil && place.hasFixedItems
-                await record(ready, of: action, in: &planned, uncertainties, assuming: found.assumed, place)
+                planned.isCertain = isFixed && !placement.isRepeated
+                planned.isCertainIteration = isFixed && placement.iteration != nil && placement.hasFixedItems
+                await record(ready, of: action, in: &planned, uncertainties, assuming: found.assumed, placement)
                 planned.record.notes += missingRights.asNotes + ready.effects.flatMap(\.notesOnLogin)
                 if earlierRun == nil { planned.record.notes += configuration.log.log(of: step.number).notes }
             }

@@ -36,5 +36,5 @@ struct UncertainLoops {
     /// The loop whose items have estimated sizes, and the earlier step that changes these sizes.
     var estimated: (loop: StepLoop, step: String)?
     /// The loops that may select further members in the run, the innermost last.
-    var open: [(step: PlaybookStep, place: Placement, outcome: StepOutcome)] = []
+    var open: [(step: PlaybookStep, placement: Placement, outcome: StepOutcome)] = []
 }

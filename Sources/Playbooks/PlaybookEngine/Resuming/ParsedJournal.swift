@@ -20,7 +20,7 @@ package struct ParsedJournal: Sendable {
     /// The steps that had succeeded, and that a resumption comes to again.
     private(set) var repeated: [StepPath: JournalStep] = [:]
     /// The index in `entries` of each step's record.
-    private var places: [StepPath: Int] = [:]
+    private var positions: [StepPath: Int] = [:]
 
     /// One entry of the journal.
     package indirect enum Entry: Sendable {
@@ -101,7 +101,7 @@ package struct ParsedJournal: Sendable {
             let kept = max(resumption.kept, 0)
             repeated = succeeded(after: kept)
             entries = Array(entries.prefix(kept))
-            places = places.filter { $0.value < entries.count }
+            positions = positions.filter { $0.value < entries.count }
         case .ended(let end): self.end = end
         }
     }
@@ -148,10 +148,10 @@ package struct ParsedJournal: Sendable {
     /// If the run continued after a step with an unknown outcome, a resumption may have determined the outcome and
     /// recorded the step again.
     private mutating func put(_ step: JournalStep) {
-        if let place = places[step.path] {
-            entries[place] = .step(step)
+        if let position = positions[step.path] {
+            entries[position] = .step(step)
         } else {
-            places[step.path] = entries.count
+            positions[step.path] = entries.count
             entries.append(.step(step))
         }
     }

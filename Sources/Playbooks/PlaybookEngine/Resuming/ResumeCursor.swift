@@ -173,9 +173,10 @@ package struct ResumeCursor: Sendable {
     /// Takes the records of a step that was not reached, for all iterations.
     mutating func takeUnreached(_ path: StepPath) -> [StepRecord] {
         guard isRecalling else { return [] }
-        return (unreached[path.step] ?? []).filter { $0.iterations.starts(with: path.iterations) }.compactMap { place in
-            guard entries[place]?.first?.step?.record.status == .notReached else { return nil }
-            return take(\.step, at: place)?.whole
+        return (unreached[path.step] ?? []).filter { $0.iterations.starts(with: path.iterations) }.compactMap {
+            placement in
+            guard entries[placement]?.first?.step?.record.status == .notReached else { return nil }
+            return take(\.step, at: placement)?.whole
         }
     }
 }

@@ -27,8 +27,8 @@ extension Runner {
     }
 
     /// The members that the original plan was made for, if this run is resumed.
-    func pinnedBefore(_ step: PlaybookStep, _ place: Placement) -> [String: MemberReference] {
-        guard !place.isRepeated else { return [:] }
+    func pinnedBefore(_ step: PlaybookStep, _ placement: Placement) -> [String: MemberReference] {
+        guard !placement.isRepeated else { return [:] }
         return configuration.history?.header.pinned[step.number] ?? [:]
     }
 
@@ -85,8 +85,8 @@ extension Runner {
     }
 
     /// Uses the result that a step had before the run was interrupted.
-    mutating func recall(_ done: JournalStep, of step: PlaybookStep, _ place: Placement) async -> StepFailure? {
-        if isToSettle(done, place) { return await settle(done, of: step, place) }
+    mutating func recall(_ done: JournalStep, of step: PlaybookStep, _ placement: Placement) async -> StepFailure? {
+        if isToSettle(done, placement) { return await settle(done, of: step, placement) }
         noteIfWorkIsLeftOut(done.record)
         var record = done.whole
         configuration.log.recall(record)
@@ -94,7 +94,7 @@ extension Runner {
         let lost = done.outputs.filter { $0.value.value == nil }.map(\.key).sorted()
         if !lost.isEmpty, record.status == .succeeded, mayReadAgain(step) {
             let revision: Int64? = if case .integer(let value)? = outputs[CommonOutput.revision] { value } else { nil }
-            let again = await result(of: step, place, earlierReadRevision: revision)
+            let again = await result(of: step, placement, earlierReadRevision: revision)
             if again.failure == nil, outputs.allSatisfy({ $0 == CommonOutput.revision || again.outputs[$0] == $1 }) {
                 outputs.merge(again.outputs) { known, _ in known }
                 record.outputs = RecordedOutput.list(outputs, showingValues: step.showsOldValues)
@@ -113,10 +113,10 @@ extension Runner {
     }
 
     /// Ends a run that no longer matches its journal.
-    mutating func lose(_ step: PlaybookStep, _ place: Placement, _ failure: StepFailure) -> StepFailure? {
-        var record = StepRecord(step, place)
+    mutating func lose(_ step: PlaybookStep, _ placement: Placement, _ failure: StepFailure) -> StepFailure? {
+        var record = StepRecord(step, placement)
         fail(step, failure, in: &record)
-        records.put(record, at: place.path(of: step))
+        records.put(record, at: placement.path(of: step))
         return judge(step, record)
     }
 
@@ -161,28 +161,28 @@ extension Runner {
 
     /// A check says nothing any more after a change, or after the operator has done something.
     mutating func rememberCheck(
-        _ step: PlaybookStep, _ record: StepRecord, _ place: Placement, isRecalled: Bool
+        _ step: PlaybookStep, _ record: StepRecord, _ placement: Placement, isRecalled: Bool
     ) {
         let action = configuration.catalog.action(named: step.action)
         if record.changed || action?.has(.waitsForOthers) == true { recalledChecks = [] }
         guard isRecalled, action?.has(.check) == true, record.status == .succeeded, step.expectedError == nil else {
             return
         }
-        recalledChecks.append((step, place))
+        recalledChecks.append((step, placement))
     }
 
     /// The checks to make again before an instruction to the operator: those whose names have the same values here.
     mutating func checksToRepeat(
-        before step: PlaybookStep, _ place: Placement
+        before step: PlaybookStep, _ placement: Placement
     ) async throws(StepFailure) -> [StepAttempts] {
         guard configuration.catalog.action(named: step.action)?.has(.waitsForOthers) == true else { return [] }
         var checks: [StepAttempts] = []
-        for check in recalledChecks where place.iterations.starts(with: check.place.iterations) {
+        for check in recalledChecks where placement.iterations.starts(with: check.placement.iterations) {
             checks.append(
                 StepAttempts(
                     step: check.step, catalog: configuration.catalog,
-                    context: try await context(of: check.step, check.place),
-                    blockTime: place.time))
+                    context: try await context(of: check.step, check.placement),
+                    blockTime: placement.time))
         }
         return checks
     }

@@ -13,18 +13,18 @@ extension Runner {
     // MARK: After a lost response
 
     /// Whether the run has continued after this step without knowing its outcome.
-    func isToSettle(_ done: JournalStep, _ place: Placement) -> Bool {
+    func isToSettle(_ done: JournalStep, _ placement: Placement) -> Bool {
         // Up to version 3 of the journal, a group was retried before the outcome was known.
-        let wasRetried = place.retry.ofUnknown != nil && (configuration.history?.header.version ?? .max) < 4
+        let wasRetried = placement.retry.ofUnknown != nil && (configuration.history?.header.version ?? .max) < 4
         return done.record.isOpen && !wasRetried && !cursor.earlierAttempt(at: done.path).calls.isEmpty
     }
 
     /// Determines the outcome of such a step; changes nothing.
-    mutating func settle(_ done: JournalStep, of step: PlaybookStep, _ place: Placement) async -> StepFailure? {
-        var record = start(step, place)
+    mutating func settle(_ done: JournalStep, of step: PlaybookStep, _ placement: Placement) async -> StepFailure? {
+        var record = start(step, placement)
         record.seconds = done.record.seconds
         if case .bound(let action)? = configuration.catalog.bind(step.action, step.arguments, in: scope.current),
-            var context = try? await context(of: step, place)
+            var context = try? await context(of: step, placement)
         {
             context.recovery.unlessComplete = step.onFailure == .continue ? .late : .leftBehind("was not completed")
             var result = await action.carryOut(in: context)
@@ -77,23 +77,23 @@ extension Runner {
     // MARK: After always
 
     /// Whether the `always` section of a group had changed the cluster when the run was interrupted.
-    func hasCleanedUp(_ group: StepGroup, _ place: Placement) -> Bool {
+    func hasCleanedUp(_ group: StepGroup, _ placement: Placement) -> Bool {
         guard configuration.history != nil, !group.always.isEmpty else { return false }
         let numbers = Set(group.always.flatMap(\.withInner).map(\.number))
         return cursor.lastChanges
-            .filter { numbers.contains($0.path.step) && $0.path.iterations.starts(with: place.iterations) }
+            .filter { numbers.contains($0.path.step) && $0.path.iterations.starts(with: placement.iterations) }
             .flatMap(\.effects).contains { $0.kind != .file }
     }
 
     /// Why a step does not start in a block whose `always` section has cleaned up; nil if it may, or if it had started.
-    func cleanedUp(before path: StepPath, _ place: Placement) -> StepFailure? {
-        guard place.isCleanedUp, cursor.earlierAttempt(at: path).calls.isEmpty else { return nil }
+    func cleanedUp(before path: StepPath, _ placement: Placement) -> StepFailure? {
+        guard placement.isCleanedUp, cursor.earlierAttempt(at: path).calls.isEmpty else { return nil }
         return cursor.afterInterruption(.cleanedUp)
     }
 
     /// The record of a step of such an `always` section if it has succeeded already; nil if it must run.
-    mutating func finished(_ step: PlaybookStep, _ place: Placement) -> StepRecord? {
-        guard place.keepsFinished, let done = cursor.repeated[place.path(of: step)] else { return nil }
+    mutating func finished(_ step: PlaybookStep, _ placement: Placement) -> StepRecord? {
+        guard placement.keepsFinished, let done = cursor.repeated[placement.path(of: step)] else { return nil }
         configuration.log.recall(done.record)
         outputs = done.outputs.compactMapValues(\.value)
         scope.record(step, status: .succeeded, outputs: outputs)

@@ -6,7 +6,7 @@ import PlaybookRecord
 /// Both the run and the reader of its journal use this type, so their reports are the same.
 struct StepRecords: Sendable {
     private(set) var all: [StepRecord]
-    private var places: [RecordPlace: Int] = [:]
+    private var positions: [RecordPlace: Int] = [:]
     /// The parent group of each step, and its section.
     private var parents: [Int: (group: Int, section: StepRecord.Section?)] = [:]
     /// For each group with retries, the length of its path: the next component in the paths of its inner steps is the
@@ -55,17 +55,17 @@ struct StepRecords: Sendable {
     mutating func finish() { while !blocks.isEmpty { endBlock() } }
 
     private mutating func add(_ record: StepRecord) {
-        let place = RecordPlace(record)
-        if let index = places[place] {
+        let position = RecordPlace(record)
+        if let index = positions[position] {
             all[index] = record.action == StepRecord.groupAction ? record : record.after(all[index])
             return
         }
         var record = record
         for index in blocks.indices.reversed() {
-            guard let other = blocks[index].earlier.firstIndex(where: { RecordPlace($0) == place }) else { continue }
+            guard let other = blocks[index].earlier.firstIndex(where: { RecordPlace($0) == position }) else { continue }
             record = record.after(blocks[index].earlier.remove(at: other))
         }
-        places[place] = all.count
+        positions[position] = all.count
         all.append(record)
     }
 
@@ -90,7 +90,7 @@ struct StepRecords: Sendable {
         blocks[index].earlier = all[start...].filter(\.mayHaveChanged)
         blocks[index].attempt = attempt
         all.removeSubrange(start...)
-        places = places.filter { $0.value < start }
+        positions = positions.filter { $0.value < start }
     }
 
     private mutating func endBlock() {

@@ -57,10 +57,10 @@ extension Runner {
     }
 
     /// The failure of a step's action, which then says whether the later leading snapshots are still taken.
-    func sparing(_ failure: StepFailure?, of step: PlaybookStep, _ place: Placement) -> StepFailure? {
+    func sparing(_ failure: StepFailure?, of step: PlaybookStep, _ placement: Placement) -> StepFailure? {
         guard var failure, failure.kind != .cancelled else { return failure }
         // If a group is about to repeat its block, the later snapshots are left to that attempt.
-        let isRetried = failure.errorClass.map(place.retry.classes.contains) == true
+        let isRetried = failure.errorClass.map(placement.retry.classes.contains) == true
         failure.sparesSnapshots = configuration.catalog.role(of: step).isIndependent && !isRetried
         return failure
     }

@@ -24,21 +24,21 @@ struct PlanPredictions {
     }
 
     /// The plan of a step, or of each iteration of its own loop; empty inside another loop or a retry.
-    func all(of step: PlaybookStep, _ place: Placement) -> [PlannedStep] {
-        place.isRepeated ? [] : indices[step.number, default: []].map { steps[$0] }
+    func all(of step: PlaybookStep, _ placement: Placement) -> [PlannedStep] {
+        placement.isRepeated ? [] : indices[step.number, default: []].map { steps[$0] }
     }
 
     /// The prediction that neither an earlier step nor an unknown value can have made wrong; nil if there is none.
-    func reusable(for step: PlaybookStep, _ place: Placement) -> (any PlannedAction)? {
+    func reusable(for step: PlaybookStep, _ placement: Placement) -> (any PlannedAction)? {
         guard !areOutdated else { return nil }
-        if let planned = all(of: step, place).first { return planned.isCertain ? planned.action : nil }
+        if let planned = all(of: step, placement).first { return planned.isCertain ? planned.action : nil }
         let compares = catalog.action(named: step.action)?.has(.comparesBeforeWriting) == true
-        return compares && !place.retry.isAnotherAttempt ? iterations[place.path(of: step)] : nil
+        return compares && !placement.retry.isAnotherAttempt ? iterations[placement.path(of: step)] : nil
     }
 
     /// The members that the operator has seen in the plan, by the effects' ids; nil if the plan was uncertain.
-    func pinnedMembers(of step: PlaybookStep, _ place: Placement) -> [String: MemberReference]? {
-        guard let planned = all(of: step, place).first, planned.isCertain else { return nil }
+    func pinnedMembers(of step: PlaybookStep, _ placement: Placement) -> [String: MemberReference]? {
+        guard let planned = all(of: step, placement).first, planned.isCertain else { return nil }
         return planned.action?.effects.pinnedMembers
     }
 }

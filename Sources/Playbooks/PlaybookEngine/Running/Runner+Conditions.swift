@@ -8,7 +8,7 @@ extension Runner {
     /// Why a step does not run; nil if it does.
     ///
     /// - Throws: `failed` if its requirement is not met.
-    mutating func reasonToSkip(_ step: PlaybookStep, _ place: Placement) async throws(StepFailure) -> String? {
+    mutating func reasonToSkip(_ step: PlaybookStep, _ placement: Placement) async throws(StepFailure) -> String? {
         for need in step.needs {
             guard let status = statuses[need], status != .succeeded else { continue }
             return "it needs step \"\(need)\", which did not succeed"
@@ -17,7 +17,7 @@ extension Runner {
         if plan.difference == nil { await endpoints.syncIfDue(configuration) }
         if let reason = try await reasonNow(step) { return reason }
         guard let question = step.question, !configuration.consent.isConfirmed else { return nil }
-        try await StepPrompts(configuration).ask(question, in: scope.current, context(of: step), place.time)
+        try await StepPrompts(configuration).ask(question, in: scope.current, context(of: step), placement.time)
         // The operator may take a while to reply, so the observation is outdated.
         seenAt = nil
         return try await reasonNow(step)
@@ -64,14 +64,15 @@ extension Runner {
 
 /// What prevents a run from starting another step: time limits, a lost lock, a lost lease, or a signal.
 extension Runner {
-    mutating func stopReason(before path: StepPath, _ place: Placement) -> StepFailure? {
-        end(at: place)?.overdue ?? loss(at: place) ?? (isToldToStop ? .stopped : nil)
-            ?? cleanedUp(before: path, place) ?? obstacle(at: path, place.time?.overdue ?? lostLease(at: place))
+    mutating func stopReason(before path: StepPath, _ placement: Placement) -> StepFailure? {
+        end(at: placement)?.overdue ?? loss(at: placement) ?? (isToldToStop ? .stopped : nil)
+            ?? cleanedUp(before: path, placement) ?? obstacle(
+                at: path, placement.time?.overdue ?? lostLease(at: placement))
             ?? badEnd(before: path)
     }
 
     // A run ends a list at its first failure.
-    func goesOn(after failure: StepFailure, _ place: inout Placement) -> Bool { false }
+    func goesOn(after failure: StepFailure, _ placement: inout Placement) -> Bool { false }
 
     /// Why a run that started only for its backups stops before its first change: the plan knows that the run would
     /// fail.
@@ -97,16 +98,16 @@ extension Runner {
     var isToldToStop: Bool { cursor.afterInterruption(Task.isCancelled) == true }
 
     /// The deadline that applies here; nil if there is none.
-    func end(at place: Placement) -> RunDeadline? { place.comesAlways ? nil : cursor.afterInterruption(end) }
+    func end(at placement: Placement) -> RunDeadline? { placement.comesAlways ? nil : cursor.afterInterruption(end) }
 
     /// Why no step may start without the lock.
-    private func loss(at place: Placement) -> StepFailure? {
-        place.comesAlways ? nil : cursor.afterInterruption(locking.lock?.loss)
+    private func loss(at placement: Placement) -> StepFailure? {
+        placement.comesAlways ? nil : cursor.afterInterruption(locking.lock?.loss)
     }
 
     /// Why no step may start without its lease.
-    private func lostLease(at place: Placement) -> StepFailure? {
+    private func lostLease(at placement: Placement) -> StepFailure? {
         // The step that was interrupted there only finds out what became of its calls.
-        place.isCleanedUp ? nil : place.leases.lazy.compactMap(\.loss).first
+        placement.isCleanedUp ? nil : placement.leases.lazy.compactMap(\.loss).first
     }
 }

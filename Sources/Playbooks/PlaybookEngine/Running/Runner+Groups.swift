@@ -4,24 +4,24 @@ import PlaybookRecord
 
 /// Groups in a run: the block, the rescue if a step of the block failed, and `always`.
 extension Runner {
-    mutating func visitGroup(_ step: PlaybookStep, _ group: StepGroup, _ place: Placement) async -> StepFailure? {
-        let path = place.path(of: step)
+    mutating func visitGroup(_ step: PlaybookStep, _ group: StepGroup, _ placement: Placement) async -> StepFailure? {
+        let path = placement.path(of: step)
         let index = records.all.count
-        var record = start(step, place)
+        var record = start(step, placement)
         let start = ContinuousClock.now
         records.begin(record, at: path, hasAttempts: step.retry != nil)
         var inner: StepFailure?
         do throws(StepFailure) {
-            if let reason = try await reasonToSkip(step, record, place) {
+            if let reason = try await reasonToSkip(step, record, placement) {
                 skip(step, because: reason, in: &record)
-                skipAll(inside: step, place, because: "its group is skipped")
+                skipAll(inside: step, placement, because: "its group is skipped")
             } else {
-                inner = await runKept(step, group, place, &record)
-                recordEnd(inner, of: step, place, in: &record, since: index)
+                inner = await runKept(step, group, placement, &record)
+                recordEnd(inner, of: step, placement, in: &record, since: index)
             }
         } catch {
             fail(step, error, in: &record)
-            skipAll(inside: step, place, because: "its group fails before this step is reached")
+            skipAll(inside: step, placement, because: "its group fails before this step is reached")
         }
         record.seconds = start.duration(to: .now) / .seconds(1)
         // The record of the interrupted run has the group's real duration.
@@ -40,12 +40,12 @@ extension Runner {
 
     /// Why a group does not run, as decided when it started.
     private mutating func reasonToSkip(
-        _ step: PlaybookStep, _ record: StepRecord, _ place: Placement
+        _ step: PlaybookStep, _ record: StepRecord, _ placement: Placement
     ) async throws(StepFailure) -> String? {
-        let path = place.path(of: step)
+        let path = placement.path(of: step)
         let group = try await decide(\.group, at: path) { runner in
             do throws(StepFailure) {
-                let reason = try await runner.reasonToSkip(step, place)
+                let reason = try await runner.reasonToSkip(step, placement)
                 if reason == nil { try runner.scope.checkInputs(of: step) }
                 let words = reason.map { FailureRecord(kind: "skipped", message: $0) }
                 var group = JournalGroup(path, record, reason == nil ? .entered : .skipped, words)
@@ -61,18 +61,18 @@ extension Runner {
 
     /// Runs the sections of a group, and keeps its lease alive during that time.
     private mutating func runKept(
-        _ step: PlaybookStep, _ group: StepGroup, _ place: Placement, _ record: inout StepRecord
+        _ step: PlaybookStep, _ group: StepGroup, _ placement: Placement, _ record: inout StepRecord
     ) async -> StepFailure? {
         do throws(StepFailure) {
             guard let client = configuration.client, let keeper = try step.leaseKeeper(in: scope.current) else {
-                return await runParts(of: step, group, place, nil, &record)
+                return await runParts(of: step, group, placement, nil, &record)
             }
             return await keeper.whileRenewing(client) {
-                await runParts(of: step, group, place, keeper, &record)
+                await runParts(of: step, group, placement, keeper, &record)
             }
         } catch {
             for (section, steps) in group.sections {
-                for inner in steps { addUnreached(inner, place.inside(step, section)) }
+                for inner in steps { addUnreached(inner, placement.inside(step, section)) }
             }
             return error
         }
@@ -80,25 +80,25 @@ extension Runner {
 
     /// Returns the final failure of the group; nil if it succeeded, or was rescued and the run may continue.
     private mutating func runParts(
-        of step: PlaybookStep, _ group: StepGroup, _ place: Placement, _ keeper: LeaseKeeper?,
+        of step: PlaybookStep, _ group: StepGroup, _ placement: Placement, _ keeper: LeaseKeeper?,
         _ record: inout StepRecord
     ) async -> StepFailure? {
-        var place = place
-        if hasCleanedUp(group, place) { place.isCleanedUp = true }
-        var inBlock = place
+        var placement = placement
+        if hasCleanedUp(group, placement) { placement.isCleanedUp = true }
+        var inBlock = placement
         if let keeper { inBlock.leases.append(keeper) }
         var failure = await runBlock(of: step, group, inBlock, &record)
         // If the lease expired during the last step, the block did not complete under it.
         if failure == nil, let last = group.steps.last {
-            failure = obstacle(at: place.path(of: last), place.isCleanedUp ? nil : keeper?.loss)
+            failure = obstacle(at: placement.path(of: last), placement.isCleanedUp ? nil : keeper?.loss)
         }
         // The operator stopped the run, so skip the rescue; `resume` continues the block.
         if failure?.kind.isLast == false, !group.rescue.isEmpty, isToldToStop { failure = .stopped }
-        let isTooLate = cursor.afterInterruption(place.isCleanedUp) == true
+        let isTooLate = cursor.afterInterruption(placement.isCleanedUp) == true
         if let blockFailure = failure, !blockFailure.kind.isLast, !group.rescue.isEmpty, !isTooLate {
-            cursor.record(.recovery(JournalRecovery(place.path(of: step), .rescue)))
+            cursor.record(.recovery(JournalRecovery(placement.path(of: step), .rescue)))
             outcome.wasRescued = true
-            let second = await walkSteps(group.rescue, place.inside(step, .rescue))
+            let second = await walkSteps(group.rescue, placement.inside(step, .rescue))
             if let second {
                 failure = blockFailure.followed(by: second, in: "rescue")
             } else {
@@ -110,10 +110,10 @@ extension Runner {
             let reason =
                 failure == nil
                 ? "the block did not fail" : "the rescue section does not run when a guard refuses a step"
-            skipAll(group.rescue, place.inside(step, .rescue), because: reason)
+            skipAll(group.rescue, placement.inside(step, .rescue), because: reason)
         }
         let start = records.all.count
-        guard let last = await runAlways(group.always, place.inside(step, .always)) else {
+        guard let last = await runAlways(group.always, placement.inside(step, .always)) else {
             guard let failure else { return nil }
             if record.status == .rescued { return failure.needingNewRun(because: "the rescue has run") }
             let isOver = records.all.dropFirst(start).contains { !$0.changes.isEmpty }
@@ -126,12 +126,12 @@ extension Runner {
 
     // An `always` section runs even if the run is told to stop, before or during it. So it runs in a separate task,
     // which is not cancelled. A second signal ends the program.
-    private mutating func runAlways(_ steps: [PlaybookStep], _ place: Placement) async -> StepFailure? {
+    private mutating func runAlways(_ steps: [PlaybookStep], _ placement: Placement) async -> StepFailure? {
         guard !steps.isEmpty else { return nil }
         let runner = self
         let (after, failure) = await Task {
             var runner = runner
-            let failure = await runner.walkSteps(steps, place)
+            let failure = await runner.walkSteps(steps, placement)
             return (runner, failure)
         }.value
         self = after
@@ -139,7 +139,7 @@ extension Runner {
     }
 
     private mutating func recordEnd(
-        _ failure: StepFailure?, of step: PlaybookStep, _ place: Placement, in record: inout StepRecord,
+        _ failure: StepFailure?, of step: PlaybookStep, _ placement: Placement, in record: inout StepRecord,
         since index: Int
     ) {
         record.changed = records.all[index...].contains(where: \.changed)
@@ -147,26 +147,26 @@ extension Runner {
         if record.status != .rescued { record.status = failure.map { StepRecord.Status($0) } ?? .succeeded }
         // A group of which only the snapshots have run has not succeeded.
         let hasLeftSteps = records.all[(index + 1)...].contains { $0.status == .notReached }
-        if record.status == .succeeded, place.hindrance != nil, hasLeftSteps { record.status = .notReached }
+        if record.status == .succeeded, placement.hindrance != nil, hasLeftSteps { record.status = .notReached }
         scope.record(step, status: record.status, outputs: [:])
     }
 
-    private mutating func skipAll(inside step: PlaybookStep, _ place: Placement, because reason: String) {
+    private mutating func skipAll(inside step: PlaybookStep, _ placement: Placement, because reason: String) {
         for (section, steps) in step.group?.sections ?? [] {
-            skipAll(steps, place.inside(step, section), because: reason)
+            skipAll(steps, placement.inside(step, section), because: reason)
         }
     }
 
-    mutating func leaveOut(_ step: PlaybookStep, _ place: Placement, because reason: String) {
-        skipAll([step], place, because: reason)
+    mutating func leaveOut(_ step: PlaybookStep, _ placement: Placement, because reason: String) {
+        skipAll([step], placement, because: reason)
     }
 
-    private mutating func skipAll(_ steps: [PlaybookStep], _ place: Placement, because reason: String) {
-        for (step, place) in steps.flatMap({ $0.placed(place) }) {
-            var record = StepRecord(step, place)
+    private mutating func skipAll(_ steps: [PlaybookStep], _ placement: Placement, because reason: String) {
+        for (step, placement) in steps.flatMap({ $0.placed(placement) }) {
+            var record = StepRecord(step, placement)
             skip(step, because: reason, in: &record)
             if let id = scope.id(of: step) { statuses[id] = .skipped }
-            let path = place.path(of: step)
+            let path = placement.path(of: step)
             records.put(keep(record, of: step, at: path), at: path)
         }
     }
@@ -189,16 +189,16 @@ extension StepFailure {
 extension Runner {
     /// Returns the final failure of the block; nil if it succeeded.
     mutating func runBlock(
-        of step: PlaybookStep, _ group: StepGroup, _ place: Placement, _ record: inout StepRecord
+        of step: PlaybookStep, _ group: StepGroup, _ placement: Placement, _ record: inout StepRecord
     ) async -> StepFailure? {
-        let path = place.path(of: step)
+        let path = placement.path(of: step)
         let most = step.retry?.attempts.value ?? 1
         var attempt: Int64 = 1
         let start = records.all.count
         defer { records.endAttempts(of: path) }
         while true {
             let worst = outcome.worst
-            let failure = await attemptBlock(of: step, group, place, attempt)
+            let failure = await attemptBlock(of: step, group, placement, attempt)
             guard let failure, attempt < most, let pause = step.retry?.pause(after: attempt),
                 cursor.isRecalling
                     ? cursor.attempt(of: group, at: path) > attempt
@@ -209,7 +209,7 @@ extension Runner {
             record.notes.append(StepNote(note))
             configuration.log.report(.waiting(step: step.number, note))
             // The interrupted run has already waited after its own attempts.
-            let wait = cursor.afterInterruption(min(pause.duration, place.time?.left ?? pause.duration))
+            let wait = cursor.afterInterruption(min(pause.duration, placement.time?.left ?? pause.duration))
             do { if let wait { try await Task.sleep(for: wait, clock: .continuous) } } catch { return .stopped }
             cursor.record(.recovery(JournalRecovery(path, .retry)))
             outcome.worst = worst
@@ -219,10 +219,10 @@ extension Runner {
     }
 
     private mutating func attemptBlock(
-        of step: PlaybookStep, _ group: StepGroup, _ place: Placement, _ attempt: Int64
+        of step: PlaybookStep, _ group: StepGroup, _ placement: Placement, _ attempt: Int64
     ) async -> StepFailure? {
-        var inside = place.inside(step, .block)
-        inside.retry.isAnotherAttempt = place.retry.isAnotherAttempt || attempt > 1
+        var inside = placement.inside(step, .block)
+        inside.retry.isAnotherAttempt = placement.retry.isAnotherAttempt || attempt > 1
         if let retry = step.retry {
             inside.iterations.append(Int(attempt))
             if attempt < retry.attempts.value { inside.retry.classes.formUnion(retry.classes) }
@@ -230,7 +230,7 @@ extension Runner {
         }
         do throws(StepFailure) {
             if let length = try step.timeout?.length(in: scope.current) {
-                inside.time = BlockTime(length, of: step.title).sooner(place.time)
+                inside.time = BlockTime(length, of: step.title).sooner(placement.time)
             }
         } catch {
             for inner in group.steps { addUnreached(inner, inside) }

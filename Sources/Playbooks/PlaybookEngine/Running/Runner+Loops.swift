@@ -7,9 +7,9 @@ import PlaybookRecord
 /// Loops in a run: one iteration after the other, until a failure ends the run.
 extension Runner {
     mutating func begin(
-        _ loop: StepLoop, of step: PlaybookStep, _ place: inout Placement
+        _ loop: StepLoop, of step: PlaybookStep, _ placement: inout Placement
     ) async throws(StepFailure) -> LoopRest {
-        let path = place.path(of: step)
+        let path = placement.path(of: step)
         var new: LoopRest?
         let decided = try await decide(\.loop, at: path, of: path) { runner throws(StepFailure) in
             if loop.node.mentionsCluster { try await runner.refreshCluster() }
@@ -44,7 +44,7 @@ extension Runner {
     }
 
     mutating func next(
-        in rest: inout LoopRest, of step: PlaybookStep, _ place: Placement, at path: StepPath
+        in rest: inout LoopRest, of step: PlaybookStep, _ placement: Placement, at path: StepPath
     ) async throws(StepFailure) -> LoopIteration? {
         guard records.all.count < StepLoop.mostSteps else { throw StepFailure(.failed, StepFailure.endless) }
         switch rest {
@@ -53,7 +53,7 @@ extension Runner {
             rest = .items(iterations)
             return next
         case .members(let choice, var members):
-            guard let (member, next) = try await next(of: choice, among: members, at: path, of: step, place) else {
+            guard let (member, next) = try await next(of: choice, among: members, at: path, of: step, placement) else {
                 return nil
             }
             members.removeAll { $0.id == member }
@@ -65,9 +65,10 @@ extension Runner {
     // The members of the loop are determined once. Which one is next, and whether it still qualifies, is determined
     // before each iteration.
     private mutating func next(
-        of choice: MemberLoop, among left: [MemberView], at path: StepPath, of step: PlaybookStep, _ place: Placement
+        of choice: MemberLoop, among left: [MemberView], at path: StepPath, of step: PlaybookStep,
+        _ placement: Placement
     ) async throws(StepFailure) -> (UInt64, LoopIteration)? {
-        let loop = place.path(of: step)
+        let loop = placement.path(of: step)
         var seen: ClusterView?
         let turn = try await decide(\.turn, at: path, of: loop) { runner throws(StepFailure) in
             let view = try await runner.look(quotas: choice.mentionsQuota)
@@ -86,12 +87,12 @@ extension Runner {
         return (id, LoopIteration(label: ItemLabel(turn.label), value: value, view: view))
     }
 
-    mutating func visitEmpty(_ step: PlaybookStep, _ place: Placement) {
-        var record = start(step, place)
+    mutating func visitEmpty(_ step: PlaybookStep, _ placement: Placement) {
+        var record = start(step, placement)
         record.status = .succeeded
         record.notes = [.emptyLoop]
-        records.put(record, at: place.path(of: step))
-        _ = conclude(step, record, place)
+        records.put(record, at: placement.path(of: step))
+        _ = conclude(step, record, placement)
     }
 
     mutating func leave(_ loop: StepLoop, outside: RunScope, _ results: LoopResults) {
@@ -100,17 +101,18 @@ extension Runner {
     }
 
     mutating func breakOff(
-        _ loop: StepLoop, of step: PlaybookStep, _ place: Placement, because problem: StepFailure, left: [Placement],
+        _ loop: StepLoop, of step: PlaybookStep, _ placement: Placement, because problem: StepFailure,
+        left: [Placement],
         outside: RunScope
     ) -> StepFailure? {
-        let path = place.path(of: step)
-        var record = start(step, place)
+        let path = placement.path(of: step)
+        var record = start(step, placement)
         fail(step, problem, in: &record)
         let before = cursor.take(\.step, at: path)?.whole
         records.put(before ?? record, at: path)
         // The journal must have these records before the one that lets the run continue.
-        for place in left { addUnreached(step, place) }
-        let failure = before.map { judge(step, $0) } ?? conclude(step, record, place)
+        for placement in left { addUnreached(step, placement) }
+        let failure = before.map { judge(step, $0) } ?? conclude(step, record, placement)
         scope.leave(loop, outside: outside, results: nil)
         scope.record(step, status: record.status, outputs: [:])
         for inner in step.withInner.dropFirst() { forgo(inner) }

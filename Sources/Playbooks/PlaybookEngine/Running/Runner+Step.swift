@@ -13,47 +13,48 @@ extension Runner {
     }
 
     /// Runs an action, or uses the result that it had before the run was interrupted.
-    mutating func visitAction(_ step: PlaybookStep, _ place: Placement) async -> StepFailure? {
-        let path = place.path(of: step)
+    mutating func visitAction(_ step: PlaybookStep, _ placement: Placement) async -> StepFailure? {
+        let path = placement.path(of: step)
         do throws(StepFailure) {
             if let done = try cursor.expect(\.step, at: path) {
-                rememberCheck(step, done.record, place, isRecalled: true)
+                rememberCheck(step, done.record, placement, isRecalled: true)
                 if done.record.status == .succeeded { savedPlan.recall(done.record) }
-                savedPlan.acceptAnswer(to: step, done.outputs.compactMapValues(\.value), place, scope)
-                return sparing(await recall(done, of: step, place), of: step, place)
+                savedPlan.acceptAnswer(to: step, done.outputs.compactMapValues(\.value), placement, scope)
+                return sparing(await recall(done, of: step, placement), of: step, placement)
             }
         } catch {
-            return lose(step, place, error)
+            return lose(step, placement, error)
         }
         var hasActed = false
-        let record = if let done = finished(step, place) { done } else { await carryOut(step, place, &hasActed) }
-        rememberCheck(step, record, place, isRecalled: false)
-        savedPlan.acceptAnswer(to: step, outputs, place, scope)
+        let record =
+            if let done = finished(step, placement) { done } else { await carryOut(step, placement, &hasActed) }
+        rememberCheck(step, record, placement, isRecalled: false)
+        savedPlan.acceptAnswer(to: step, outputs, placement, scope)
         records.put(record, at: path)
-        let failure = conclude(step, record, place)
-        return hasActed ? sparing(failure, of: step, place) : failure
+        let failure = conclude(step, record, placement)
+        return hasActed ? sparing(failure, of: step, placement) : failure
     }
 
     /// - Parameter hasActed: set once the step has passed its conditions and its prompt.
     private mutating func carryOut(
-        _ step: PlaybookStep, _ place: Placement, _ hasActed: inout Bool
+        _ step: PlaybookStep, _ placement: Placement, _ hasActed: inout Bool
     ) async -> StepRecord {
-        var record = start(step, place)
+        var record = start(step, placement)
         let start = ContinuousClock.now
-        let before = cursor.earlierAttempt(at: place.path(of: step))
+        let before = cursor.earlierAttempt(at: placement.path(of: step))
         configuration.log.recall(before, step: step.number)
         if !before.calls.isEmpty { savedPlan.recall(record) }
         do throws(StepFailure) {
             // Inside a loop, later iterations still come to the earlier steps of its block.
-            if !place.comesAlways, place.hindrance == nil {
-                try await expectResults(before: place.outerLoop ?? step.number)
+            if !placement.comesAlways, placement.hindrance == nil {
+                try await expectResults(before: placement.outerLoop ?? step.number)
             }
             // A step in which the run was interrupted has passed its conditions.
-            if before.calls.isEmpty, let reason = try await reasonToSkip(step, place) {
+            if before.calls.isEmpty, let reason = try await reasonToSkip(step, placement) {
                 skip(step, because: reason, in: &record)
             } else {
                 hasActed = true
-                let result = await result(of: step, place)
+                let result = await result(of: step, placement)
                 let changes =
                     configuration.catalog.action(named: step.action)?.changesCluster == true
                     && !(result.failure?.code == .authFailed && records.haveRevoked(scope.login(of: step)?.value))
@@ -76,9 +77,9 @@ extension Runner {
     }
 
     /// Creates the record of a step that starts.
-    mutating func start(_ step: PlaybookStep, _ place: Placement) -> StepRecord {
+    mutating func start(_ step: PlaybookStep, _ placement: Placement) -> StepRecord {
         outputs = [:]
-        var record = StepRecord(step, place)
+        var record = StepRecord(step, placement)
         record.started = .now()
         let title = record.title + record.itemSuffix
         configuration.log.report(
@@ -105,8 +106,8 @@ extension Runner {
     /// Records how a step ended.
     ///
     /// - Returns: why the following steps must not run; nil if they may.
-    mutating func conclude(_ step: PlaybookStep, _ record: StepRecord, _ place: Placement) -> StepFailure? {
-        keep(record, of: step, at: place.path(of: step), step.group == nil ? outputs : [:])
+    mutating func conclude(_ step: PlaybookStep, _ record: StepRecord, _ placement: Placement) -> StepFailure? {
+        keep(record, of: step, at: placement.path(of: step), step.group == nil ? outputs : [:])
         return judge(step, record)
     }
 
@@ -133,34 +134,34 @@ extension Runner {
     /// - Parameter earlierReadRevision: the revision at which the step read before the run was interrupted, if it only
     ///   reads again.
     mutating func result(
-        of step: PlaybookStep, _ place: Placement, earlierReadRevision: Int64? = nil
+        of step: PlaybookStep, _ placement: Placement, earlierReadRevision: Int64? = nil
     ) async -> StepResult {
         var context: StepContext
         let keeper: LeaseKeeper?
         do throws(StepFailure) {
-            context = try await self.context(of: step, place)
+            context = try await self.context(of: step, placement)
             keeper = try step.leaseKeeper(in: scope.current)
         } catch { return StepResult(failure: error) }
         context.recovery.before.readRevision = earlierReadRevision
         if var execution = context.execution {
             execution.waitedForCluster = self.plan.waitedForCluster[step.number] ?? .zero
-            execution.leases = place.leases + (keeper.map { [$0] } ?? [])
+            execution.leases = placement.leases + (keeper.map { [$0] } ?? [])
             execution.followsPlan = predictions.checks.contains(step.number) && !configuration.log.hasChanged
             execution.startRevision = self.plan.view?.members.compactMap(\.status?.revision).max()
-            if step.retry != nil || place.retry.ofUnknown != nil || configuration.plainWrite != nil {
+            if step.retry != nil || placement.retry.ofUnknown != nil || configuration.plainWrite != nil {
                 execution.calls = StepCalls(context.recovery.before.calls)
             }
             context.phase = .run(execution)
         }
-        let plan = predictions.reusable(for: step, place)
-        if place.isCleanedUp, earlierReadRevision == nil, !context.recovery.before.calls.isEmpty {
+        let plan = predictions.reusable(for: step, placement)
+        if placement.isCleanedUp, earlierReadRevision == nil, !context.recovery.before.calls.isEmpty {
             context.recovery.unlessComplete = .cleanedUp
         }
         ClusterReader(context).reportOnce(self.plan.difference, before: step)
         let access = await context.access(for: step, in: self.plan.view)
         let attempts = StepAttempts(
-            step: step, catalog: configuration.catalog, context: context, blockTime: place.time,
-            blockRetry: place.retry.ofUnknown)
+            step: step, catalog: configuration.catalog, context: context, blockTime: placement.time,
+            blockRetry: placement.retry.ofUnknown)
         let run: @Sendable () async -> StepResult = { await attempts.run(from: plan).judged(by: access) }
         guard let keeper, let client = configuration.client else { return await run() }
         return await keeper.whileRenewing(client) { () async -> StepResult in
@@ -172,7 +173,7 @@ extension Runner {
     }
 
     /// The context of a step, including its calls from the interrupted run.
-    mutating func context(of step: PlaybookStep, _ place: Placement) async throws(StepFailure) -> StepContext {
+    mutating func context(of step: PlaybookStep, _ placement: Placement) async throws(StepFailure) -> StepContext {
         guard let client = configuration.client else {
             throw StepFailure(.configuration, "this playbook needs a cluster")
         }
@@ -188,23 +189,23 @@ extension Runner {
             mostChangedKeys: configuration.consent.approval?.saved?.review == nil ? 0 : ChangedKeys.mostBound)
 
         var review = StepReview(
-            approval: configuration.consent.approval, severity: configuration.severity(at: place),
-            followsFailure: place.retry.isAnotherAttempt || place.isConditional || place.comesAlways)
+            approval: configuration.consent.approval, severity: configuration.severity(at: placement),
+            followsFailure: placement.retry.isAnotherAttempt || placement.isConditional || placement.comesAlways)
         if outcome.isOnCourse, !review.followsFailure {
-            review.approval?.turn = (StepRecord(step, place).item, place.hasFixedItems)
+            review.approval?.turn = (StepRecord(step, placement).item, placement.hasFixedItems)
         }
         context.review = review
 
-        let path = place.path(of: step)
+        let path = placement.path(of: step)
         let before = cursor.earlierAttempt(at: path)
         context.recovery = StepRecovery(before: before, assumption: configuration.consent.assumption)
         let begun = before.calls.flatMap { $0.intent.effects.map { Effect($0) } }
-        let pinned = predictions.pinnedMembers(of: step, place) ?? pinnedBefore(step, place)
+        let pinned = predictions.pinnedMembers(of: step, placement) ?? pinnedBefore(step, placement)
         context.phase = .run(
             StepExecution(
                 path: path, title: step.title, action: step.action, earlierSteps: records.all, journal: cursor.journal,
-                lock: locking.lock, end: end(at: place), pinned: pinned.merging(begun.pinnedMembers) { $1 },
-                checks: try await checksToRepeat(before: step, place)))
+                lock: locking.lock, end: end(at: placement), pinned: pinned.merging(begun.pinnedMembers) { $1 },
+                checks: try await checksToRepeat(before: step, placement)))
         return context
     }
 
@@ -260,15 +261,15 @@ extension Runner {
     }
 
     /// Adds the records of a step that is not reached, and of all steps inside it.
-    mutating func addUnreached(_ step: PlaybookStep, _ place: Placement) {
-        for (step, place) in step.placed(place) {
+    mutating func addUnreached(_ step: PlaybookStep, _ placement: Placement) {
+        for (step, placement) in step.placed(placement) {
             forgo(step)
-            let path = place.path(of: step)
+            let path = placement.path(of: step)
             let before = cursor.takeUnreached(path)
             for record in before { records.put(record, at: path) }
             guard before.isEmpty else { continue }
-            let planned = predictions.all(of: step, place)
-            if planned.isEmpty { records.put(keep(StepRecord(step, place), of: step, at: path), at: path) }
+            let planned = predictions.all(of: step, placement)
+            if planned.isEmpty { records.put(keep(StepRecord(step, placement), of: step, at: path), at: path) }
             for planned in planned {
                 records.put(keep(unreached(planned), of: step, at: planned.path), at: planned.path)
             }

@@ -28,7 +28,7 @@ package struct Runner: PlaybookWalk {
     /// The outputs of the latest step.
     var outputs: [String: Value] = [:]
     /// The checks that the interrupted run made since its last change, and where.
-    var recalledChecks: [(step: PlaybookStep, place: Placement)] = []
+    var recalledChecks: [(step: PlaybookStep, placement: Placement)] = []
     /// When the cluster was last observed for expressions; nil if it may have changed since.
     var seenAt: ContinuousClock.Instant?
     var endpoints = EndpointSync()

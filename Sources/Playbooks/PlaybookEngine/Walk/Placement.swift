@@ -97,28 +97,28 @@ struct Placement: Sendable {
 }
 
 extension StepRecord {
-    init(_ step: PlaybookStep, _ place: Placement, status: Status = .notReached) {
+    init(_ step: PlaybookStep, _ placement: Placement, status: Status = .notReached) {
         self.init(
             number: step.number, id: step.id, title: step.title, action: step.action, place: step.range.start,
             status: status)
         playbook = step.group?.call?.name
         file = step.file
-        parent = place.parent
-        section = place.section
-        iteration = place.iteration
-        guard !place.items.isEmpty else { return }
-        item = place.items.map(\.text).joined(separator: ", ")
-        let title = place.items.map(\.title).joined(separator: ", ")
+        parent = placement.parent
+        section = placement.section
+        iteration = placement.iteration
+        guard !placement.items.isEmpty else { return }
+        item = placement.items.map(\.text).joined(separator: ", ")
+        let title = placement.items.map(\.title).joined(separator: ", ")
         if title != item { itemTitle = title }
     }
 }
 
 extension PlaybookStep {
     /// The step and all steps inside it, each with its placement.
-    func placed(_ place: Placement) -> [(step: PlaybookStep, place: Placement)] {
+    func placed(_ placement: Placement) -> [(step: PlaybookStep, placement: Placement)] {
         let inner = (group?.sections ?? []).flatMap { section, steps in
-            steps.flatMap { $0.placed(place.inside(self, section)) }
+            steps.flatMap { $0.placed(placement.inside(self, section)) }
         }
-        return [(self, place)] + inner
+        return [(self, placement)] + inner
     }
 }

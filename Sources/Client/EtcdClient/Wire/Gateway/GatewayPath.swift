@@ -6,14 +6,14 @@ import Synchronization
 enum GatewayPath {
     /// The path of a call below a prefix; nil if no gateway has it.
     static func path(of method: String, below prefix: GatewayPrefix) -> String? {
-        guard let place = prefix == .v3 ? places[method] : olderPlaces[method] ?? places[method] else { return nil }
-        return "/\(prefix.rawValue)/\(place)"
+        guard let route = prefix == .v3 ? routes[method] : olderPlaces[method] ?? routes[method] else { return nil }
+        return "/\(prefix.rawValue)/\(route)"
     }
 
     /// The path of a call that every gateway has and that changes nothing.
     static func status(below prefix: GatewayPrefix) -> String { "/\(prefix.rawValue)/maintenance/status" }
 
-    private static let places = [
+    private static let routes = [
         "Range": "kv/range", "Put": "kv/put", "DeleteRange": "kv/deleterange", "Txn": "kv/txn",
         "Compact": "kv/compaction",
         "Watch": "watch",

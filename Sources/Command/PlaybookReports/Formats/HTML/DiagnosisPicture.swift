@@ -21,7 +21,7 @@ struct DiagnosisPicture {
 
     private var network: Markup {
         let members = record.members
-        let places = members.indices.map { index -> (x: Int, y: Int) in
+        let positions = members.indices.map { index -> (x: Int, y: Int) in
             let angle = 2 * Double.pi * Double(index) / Double(members.count)
             return members.count == 1 ? (150, 125) : (150 + Int(100 * sin(angle)), 135 - Int(92 * cos(angle)))
         }
@@ -37,23 +37,23 @@ struct DiagnosisPicture {
                     ? "broken"
                     : !one.responds || !other.responds
                         ? "unseen" : hasLeader && pair.contains(where: far.contains) ? "slow" : ""
-                let (from, to) = (places[index], places[second])
+                let (from, to) = (positions[index], positions[second])
                 shapes.append(
                     "<line class=\"\(kind)\" x1=\"\(from.x)\" y1=\"\(from.y)\" x2=\"\(to.x)\" y2=\"\(to.y)\"/>")
             }
         }
-        for (member, place) in zip(members, places) {
+        for (member, position) in zip(members, positions) {
             let name = member.name.count > 9 ? "…" + member.name.suffix(8) : member.name
             let kind: Markup = culprits.contains(member.name) ? "culprit" : ""
             shapes.append(
                 """
-                <g class="\(kind)"><title>\(member.name)</title><circle cx="\(place.x)" cy="\(place.y)" r="34"/>\
-                <text x="\(place.x)" y="\(place.y - 1)">\(name)</text>\
-                <text class="small" x="\(place.x)" y="\(place.y + 13)">\(member.responds ? member.role.rawValue : "no answer")</text></g>
+                <g class="\(kind)"><title>\(member.name)</title><circle cx="\(position.x)" cy="\(position.y)" r="34"/>\
+                <text x="\(position.x)" y="\(position.y - 1)">\(name)</text>\
+                <text class="small" x="\(position.x)" y="\(position.y + 13)">\(member.responds ? member.role.rawValue : "no answer")</text></g>
                 """)
         }
         return """
-            <svg viewBox="0 0 300 \((places.map(\.y).max() ?? 0) + 42)" role="img" aria-label="The members and their links">\
+            <svg viewBox="0 0 300 \((positions.map(\.y).max() ?? 0) + 42)" role="img" aria-label="The members and their links">\
             \(Markup.joined(shapes))</svg>
             <p class="legend"><span class="lost"></span> at fault, or broken <span class="away"></span> slow link</p>
             """

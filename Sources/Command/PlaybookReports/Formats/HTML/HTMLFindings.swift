@@ -106,13 +106,13 @@ extension HTMLFindings {
         let help: Markup = shown.help.map { "<p class=\"help\">\($0)</p>" } ?? ""
         let choices: Markup = shown.choices.map { "<p class=\"faint\">\($0.title): \($0.names)</p>" } ?? ""
         let notes = finding.notes.map { note -> Markup in
-            let place: Markup = note.range.map { " <code>\("\($0.start)")</code>" } ?? ""
-            return "<p class=\"note\">\(note.message)\(place)</p>\(excerpt(note.range, finding.path, sources))"
+            let location: Markup = note.range.map { " <code>\("\($0.start)")</code>" } ?? ""
+            return "<p class=\"note\">\(note.message)\(location)</p>\(excerpt(note.range, finding.path, sources))"
         }
         return """
             <li><p><span class="\(shown.isError ? "bad" : "doubtful")">\(shown.severity)</span> \
             <code>\(finding.code.id)</code> <b>\(finding.message)</b> \
-            <code>\(sources == nil ? shown.place : "\(finding.range.start)")</code></p>\
+            <code>\(sources == nil ? shown.location : "\(finding.range.start)")</code></p>\
             \(excerpt(finding.range, finding.path, sources))\(help)\(choices)\(Markup.joined(notes))</li>
 
             """

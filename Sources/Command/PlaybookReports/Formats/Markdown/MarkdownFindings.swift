@@ -28,7 +28,7 @@ package enum MarkdownFindings {
     /// One item of a list.
     static func line(_ shown: ShownFinding) -> String {
         let help = shown.help.map { " – \(MarkdownText.of($0))" } ?? ""
-        return "- \(MarkdownText.code(shown.place)) \(shown.severity) \(shown.finding.code.id): "
+        return "- \(MarkdownText.code(shown.location)) \(shown.severity) \(shown.finding.code.id): "
             + "\(MarkdownText.of(shown.finding.message))\(help)\n"
     }
 }

@@ -167,10 +167,10 @@ extension MarkdownReport {
         let shown = ShownEffects(lines: changes, most: mostRows)
         for line in shown.indices.map({ changes[$0] }) {
             let effect = line.record
-            let place = "step \(line.step)\(line.spansSteps ? " and later ones" : "")"
+            let location = "step \(line.step)\(line.spansSteps ? " and later ones" : "")"
             let words = EffectText(effect: effect, style: .plain)
             let remark = words.remark.map { " – \(MarkdownText.of($0.0))" } ?? ""
-            list += "- `\(words.sign)` \(MarkdownText.of(words.words))\(remark) (\(place))\n"
+            list += "- `\(words.sign)` \(MarkdownText.of(words.words))\(remark) (\(location))\n"
             guard let lines = effect.details(isVerbose: isVerbose)?.map(VisibleText.of) else { continue }
             list += MarkdownText.block(lines, language: "diff").map { "  \($0)\n" }.joined()
         }
