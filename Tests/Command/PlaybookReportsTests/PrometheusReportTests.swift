@@ -193,7 +193,7 @@ import Testing
                 "The exit code of the last run.", "How long the last run took.",
                 "How many steps of the last run did not succeed.", "The size of the last snapshot that was taken.",
                 "Bytes that a member returned to its file system in the last run.",
-                "Whether the last run found this problem, and the playbook does not accept it.",
+                "Whether the last run found this trouble, and the playbook does not accept it.",
             ])
     }
 

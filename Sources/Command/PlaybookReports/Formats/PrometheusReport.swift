@@ -118,7 +118,7 @@ package struct PrometheusReport {
             case .recovery: "How long the last rehearsal took from a snapshot to a healthy cluster."
             case .backupTime: "When the backup was taken that the last rehearsal used."
             case .backupKeys: "How many keys that backup has."
-            case .attention: "Whether the last run found this problem, and the playbook does not accept it."
+            case .attention: "Whether the last run found this trouble, and the playbook does not accept it."
             case .clusterInfo: "The context through which the last run addressed the cluster; always 1."
             }
         }
