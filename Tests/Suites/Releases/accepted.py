@@ -64,4 +64,9 @@ ACCEPTED = [
         "a restore raises the revision, which etcd records as an entry without a key",
         step="If you read old revisions from a restored cluster",
     ),
+    Accepted(
+        r"run space-recovery\b|diagnose --log",
+        r'\.title: was "Every database has room again"|\.text: was "the logs end; ',
+        "these sentences for people use the terms of the field",
+    ),
 ]
