@@ -39,9 +39,13 @@ package struct BackupSeries: Sendable {
         return Timestamp(stamp: String(name).dropFirst(prefix.count).dropLast(suffix.count))
     }
 
-    /// Whether a name differs from those of this series only in the endings that encryption and compression add.
-    func isEncryptedVariant(_ name: String) -> Bool {
-        [".age", ".zst.age"].contains { name.hasSuffix($0) && isOne(String(name.dropLast($0.count))) }
+    /// The newest file whose name differs from those of this series only in the endings that encryption and compression
+    /// add; nil if there is none, or if it has the stamp of the new backup.
+    func earlierEncryptedVariant(among files: [StoredFile]) -> StoredFile? {
+        func stamp(of file: StoredFile) -> Timestamp? {
+            [".age", ".zst.age"].filter(file.name.hasSuffix).compactMap { time(in: file.name.dropLast($0.count)) }.first
+        }
+        return files.last { stamp(of: $0) != nil }.flatMap { stamp(of: $0) == time(of: new) ? nil : $0 }
     }
 
     /// The time in the name of one of its backups.

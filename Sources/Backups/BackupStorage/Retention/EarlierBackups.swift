@@ -12,7 +12,8 @@ package struct EarlierBackups: Sendable {
     let files: [StoredFile]
     /// The other files, of a run that has overtaken this one, or of a wrong clock.
     let laterFiles: [StoredFile]
-    /// The newest file whose name would be of the series without its ending `.age`.
+    /// If the series has no file yet, the newest one of an earlier run whose name has the added ending `.age`.
+    /// `snapshot save` chooses that ending itself. A job that writes both kinds of files is not meant.
     private let encryptedVariant: StoredFile?
     /// What the last of `files` are, in the same order.
     private(set) var found: [NotedBackup] = []
@@ -27,7 +28,7 @@ package struct EarlierBackups: Sendable {
         self.stores = stores
         let listed = try await series.files(startingWith: series.prefix, stores)
         let all = listed.filter { series.time(in: $0.name) != nil }
-        encryptedVariant = listed.last { series.isEncryptedVariant($0.name) }
+        encryptedVariant = all.isEmpty ? series.earlierEncryptedVariant(among: listed) : nil
         files = all.filter { series.address(of: $0.name).name < series.new.name }
         laterFiles = Array(all.dropFirst(files.count))
         while !isComplete, case let own = own(among: found), own.count <= Self.mostUncounted,
@@ -52,7 +53,7 @@ package struct EarlierBackups: Sendable {
 
     /// The newest backup of this cluster, if it is known to be encrypted.
     package func newestIfEncrypted() async -> BackupAddress? {
-        let all = found + ((try? await identify(laterFiles)) ?? [])
+        let all = found + ((try? await identify(laterFiles + [encryptedVariant].compactMap(\.self))) ?? [])
         let newest = own(among: all).last.map(\.path)
         // A copy of an object loses its metadata, but the header of an encrypted file names the cluster too.
         if let copy = all.last(where: { $0.identity.members.isEmpty || $0.identity.path == newest }),
@@ -61,18 +62,15 @@ package struct EarlierBackups: Sendable {
         {
             return address
         }
-        guard let address = newest == nil ? await predecessor(among: all) : newest.map({ BackupAddress($0) }),
+        guard let address = (newest ?? predecessor(among: all)).map({ BackupAddress($0) }),
             let start = try? await stores.of(address).start(of: address.name, count: 1024)
         else { return nil }
         return AgeDecryption.recognizes(start) ? address : nil
     }
 
-    /// The backup that the first one of this cluster continues: the newest one of members with the same names and URLs,
-    /// which a restore has replaced, or one that has an encrypted file's name.
-    private func predecessor(among backups: [NotedBackup]) async -> BackupAddress? {
-        let variant = (try? await identify([encryptedVariant].compactMap(\.self))) ?? []
-        return (backups + variant).map(\.identity).filter { !$0.marks.isDisjoint(with: cluster.marks) }
-            .map(\.path).max().map { BackupAddress($0) }
+    /// The newest backup of members with the same marks as this cluster's, which a restore has given new IDs.
+    private func predecessor(among backups: [NotedBackup]) -> String? {
+        backups.map(\.identity).filter { !$0.marks.isDisjoint(with: cluster.marks) }.map(\.path).max()
     }
 
     /// The backups of this cluster, the oldest first.

@@ -19,6 +19,8 @@ extension EtcdctlLine {
             throw ScriptForm.Failure(message: "could not open \(operands[0]): no such file or directory", code: 5)
         }
         var step = try step("snapshot", ["to": .literal(path)])
+        // Such a script encrypts the file itself, and may ignore a refusal.
+        if settings.isEmpty { step.add("even-if-plain", .truth(true)) }
         step.complete = { step, client in
             guard let endpoint = client.endpoints.first else { return }
             let id = try await client.status(of: endpoint, options: CallOptions(waitsForReady: true)).memberID

@@ -94,9 +94,7 @@ struct DiffCommand: ReportingCommand, ClusterCommand {
         let client = try await typed.connection.client(output, readsOnly: true)
         defer { client.close() }
         let first = try await output.openExactly(source) {
-            guard let list = try? await client.memberList(linearizable: false) else { return nil }
-            let members = Set(list.members.map(\.id))
-            return ConnectedCluster(id: list.header.clusterID, members: members, acceptsOthers: true)
+            ConnectedCluster(try? await client.memberList(linearizable: false), acceptsOthers: true)
         }
         return (first, try await output.download(client))
     }

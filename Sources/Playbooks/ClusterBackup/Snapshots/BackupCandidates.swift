@@ -22,10 +22,12 @@ struct BackupCandidates {
     /// So many files are fetched at most to find the backup before the newest one.
     private static let timeout = 4
 
-    init(_ folder: BackupFolder, _ source: BackupSource, _ display: any WorkDisplay) async throws(BackupProblem) {
+    /// - Parameter all: what the backups of the folder are.
+    init(_ folder: BackupFolder, _ all: [BackupIdentity], _ source: BackupSource, _ display: any WorkDisplay)
+        async throws(BackupProblem)
+    {
         self.source = source
         self.display = display
-        let all = try await source.reader.stores.identities(of: folder.backups)
         // Folders further down in a bucket can be those of other clusters.
         let depth = "\(source.address.appending(""))".count
         let direct = Set(all.filter { !$0.path.dropFirst(depth).contains("/") })
@@ -74,7 +76,7 @@ struct BackupCandidates {
         }
     }
 
-    private static func entry(for predecessor: BackupIdentity, before chosen: BackupIdentity) -> Attention {
+    static func entry(for predecessor: BackupIdentity, before chosen: BackupIdentity) -> Attention {
         var message =
             "the directory also has older backups from another cluster, or from this cluster before a restore; "
             + "the newest of them is \(predecessor.path)"

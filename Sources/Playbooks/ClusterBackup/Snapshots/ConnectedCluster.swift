@@ -1,4 +1,6 @@
 import BackupStorage
+package import ClusterObservation
+package import EtcdClient
 import EtcdSnapshot
 import PlaybookRecord
 
@@ -6,13 +8,25 @@ import PlaybookRecord
 package struct ConnectedCluster: Sendable {
     private let id: UInt64
     private let members: Set<UInt64>
+    private let peerURLs: Set<String>
     private let acceptsOthers: Bool
 
-    /// - Parameter acceptsOthers: whether the newest backup of all will do if this cluster has none, as after a restore
-    ///   has given it a new ID. Otherwise a folder with several other clusters is ambiguous.
-    package init(id: UInt64, members: Set<UInt64>, acceptsOthers: Bool = false) {
-        self.id = id
-        self.members = members
+    /// - Parameters:
+    ///   - view: nil for a cluster that does not say who it is, and so has no backups of its own.
+    ///   - acceptsOthers: whether the newest backup of all will do if this cluster has none, as after a restore has
+    ///     given it a new ID. Otherwise a folder with several other clusters is ambiguous.
+    package init(_ view: ClusterView?, acceptsOthers: Bool = false) {
+        id = view?.id ?? 0
+        members = Set(view?.members.map(\.id) ?? [])
+        peerURLs = Set(view?.members.flatMap(\.peerURLs) ?? [])
+        self.acceptsOthers = acceptsOthers
+    }
+
+    /// The same from the member list, for which only one member must respond.
+    package init(_ list: MemberListResponse?, acceptsOthers: Bool = false) {
+        id = list?.header.clusterID ?? 0
+        members = Set(list?.members.map(\.id) ?? [])
+        peerURLs = Set(list?.members.flatMap(\.peerURLs) ?? [])
         self.acceptsOthers = acceptsOthers
     }
 
@@ -20,44 +34,87 @@ package struct ConnectedCluster: Sendable {
     ///
     /// - Parameter newest: opens the newest backup of a part of the folder.
     func open(
-        _ folder: BackupFolder, _ source: BackupSource,
-        newest: (BackupFolder) async throws(BackupProblem) -> OpenedBackup
+        _ folder: BackupFolder, _ identities: [BackupIdentity], _ source: BackupSource,
+        newest: (BackupFolder, [BackupIdentity]) async throws(BackupProblem) -> OpenedBackup
     ) async throws(BackupProblem) -> OpenedBackup {
-        // Only a choice from the whole folder names the clusters before this one.
-        let newestOfAll = acceptsOthers ? try await newest(folder) : nil
-        if let newestOfAll {
-            guard let identity = try? await newestOfAll.identity(), !isOwn(identity) else { return newestOfAll }
+        func open(_ backups: [BackupIdentity], _ lineages: [Lineage]) async throws(BackupProblem) -> OpenedBackup {
+            var part = folder
+            let paths = Set(backups.map(\.path))
+            part.backups = folder.backups.filter { paths.contains("\($0)") }
+            part.followed = folder.followed?.keeping(lineages.flatMap(\.histories))
+            return try await newest(part, identities.filter { paths.contains($0.path) })
         }
-        let identities = try await source.reader.stores.identities(of: folder.backups)
+
         let series = BackupIdentity.series(identities)
         let lineages = try await folder.followed?.lineages(source.reader) ?? []
-        let own = series.filter { $0.contains(where: isOwn) }.joined()
+        let own = Array(series.filter(isOwn).joined())
         guard !own.isEmpty || lineages.contains(where: { $0.cluster == id }) else {
-            if let newestOfAll { return newestOfAll }
-            let followed = Dictionary(lineages.compactMap { lineage in lineage.cluster.map { ($0, lineage) } }) { $1 }
-            let backup = try await newest(folder)
-            guard series.count > 1 || followed.count > 1, var choice = backup.choice else { return backup }
-            let paths =
-                series.map { $0[0].path } + followed.values.compactMap { $0.newest.map { "\($0.history.address)" } }
-            let doubt =
-                "\(source.name) has backups from several clusters, and none from the connected cluster. The newest "
-                + "backups of these clusters are \(HumanValue.list(paths.sorted()))"
-            choice.doubts.insert(Doubt(doubt, candidates: paths.sorted()), at: 0)
-            return OpenedBackup(backup.file, name: backup.name, choice: choice)
+            let backup = try await newest(folder, identities)
+            return acceptsOthers ? backup : Self.doubting(backup, among: series, lineages, in: source.name)
         }
-        var unknown = Set(identities.filter(\.members.isEmpty).map(\.path))
-        var part = folder
-        part.followed = folder.followed?.keeping(lineages.filter { $0.cluster ?? id == id }.flatMap(\.histories))
+        for later in successors(among: series, lineages) {
+            let backup = try await open(later.backups, later.lineages)
+            if try await hasSamePeers(as: backup) { return backup }
+        }
+        var unknown = identities.filter(\.members.isEmpty)
         while true {
-            let paths = unknown.union(own.map(\.path))
-            part.backups = folder.backups.filter { paths.contains("\($0)") }
-            let backup = try await newest(part)
+            let backup = try await open(own + unknown, lineages.filter { $0.cluster ?? id == id })
+            guard var choice = backup.choice else { return backup }
             // What another program has uploaded shows its cluster only after the download.
-            guard let path = backup.choice?.path, unknown.remove(path) != nil else { return backup }
-            let identity = try await backup.identity()
-            if identity.members.isEmpty || isOwn(identity) { return backup }
+            if let index = unknown.firstIndex(where: { $0.path == choice.path }) {
+                unknown.remove(at: index)
+                let identity = try await backup.identity()
+                if !identity.members.isEmpty, !isOwn([identity]) { continue }
+            }
+            if let chosen = own.first(where: { $0.path == choice.path }) {
+                let earlier = series.filter { !isOwn($0) && $0.allSatisfy { $0.taken < chosen.taken } }
+                choice.predecessors += NewestBackups(own + earlier.joined()).predecessors.map {
+                    BackupCandidates.entry(for: $0, before: chosen)
+                }
+            }
+            return OpenedBackup(backup.file, name: backup.name, choice: choice)
         }
     }
 
-    private func isOwn(_ backup: BackupIdentity) -> Bool { !backup.members.isDisjoint(with: members) }
+    /// Whether these backups of one cluster have the IDs of this cluster.
+    func isOwn(_ series: [BackupIdentity]) -> Bool { series.contains { !$0.members.isDisjoint(with: members) } }
+
+    /// The backups of each other ID that has begun after this cluster's last backup, the newest first.
+    ///
+    /// They may be this cluster's too. A restore can give a cluster new IDs, and if it later starts without data, its
+    /// flags give it the first IDs again. Only ``hasSamePeers(as:)`` tells such backups from a neighbour's.
+    func successors(among series: [[BackupIdentity]], _ lineages: [Lineage] = [])
+        -> [(backups: [BackupIdentity], lineages: [Lineage])]
+    {
+        let ends =
+            series.filter(isOwn).joined().map(\.taken) + lineages.filter { $0.cluster == id }.map(\.ended.milliseconds)
+        guard let last = ends.max() else { return [] }
+        let ofSnapshots = series.filter { !isOwn($0) && $0.allSatisfy { $0.taken >= last } }
+            .map { (end: $0[0].taken, backups: $0, lineages: [Lineage]()) }
+        let followed = lineages.filter { $0.cluster ?? id != id && $0.began.milliseconds >= last && $0.newest != nil }
+            .map { (end: $0.ended.milliseconds, backups: [BackupIdentity](), lineages: [$0]) }
+        return (ofSnapshots + followed).sorted { $0.end > $1.end }.map { ($0.backups, $0.lineages) }
+    }
+
+    /// Whether a member in a backup has a peer URL of this cluster.
+    func hasSamePeers(as backup: OpenedBackup) async throws(BackupProblem) -> Bool {
+        let members = try await backup.read(damage: .checkedByWork) { database throws(SnapshotError) in
+            try database.members()
+        }
+        return !peerURLs.isDisjoint(with: members.flatMap(\.peerURLs))
+    }
+
+    /// The newest backup of all, with a doubt if the folder has several clusters.
+    private static func doubting(
+        _ backup: OpenedBackup, among series: [[BackupIdentity]], _ lineages: [Lineage], in folder: String
+    ) -> OpenedBackup {
+        let followed = Dictionary(lineages.compactMap { lineage in lineage.cluster.map { ($0, lineage) } }) { $1 }
+        guard series.count > 1 || followed.count > 1, var choice = backup.choice else { return backup }
+        let paths = series.map { $0[0].path } + followed.values.compactMap { $0.newest.map { "\($0.history.address)" } }
+        let doubt =
+            "\(folder) has backups from several clusters, and none from the connected cluster. The newest "
+            + "backups of these clusters are \(HumanValue.list(paths.sorted()))"
+        choice.doubts.insert(Doubt(doubt, candidates: paths.sorted()), at: 0)
+        return OpenedBackup(backup.file, name: backup.name, choice: choice)
+    }
 }

@@ -11,7 +11,8 @@ extension OpenedBackup {
     ///
     /// - Parameters:
     ///   - skipsDamaged: whether an older backup is taken if the newest one is damaged.
-    ///   - preferring: finds the cluster whose backups come first. It is called only for a folder.
+    ///   - preferring: finds the cluster whose backups come first. It is called only for a folder that may have
+    ///     several clusters, because asking can cost a timeout.
     package static func open(
         _ source: BackupSource, skipsDamaged: Bool = true, _ display: any WorkDisplay = NoDisplay(),
         preferring: () async -> ConnectedCluster? = { nil }
@@ -23,11 +24,15 @@ extension OpenedBackup {
             return try await open(file: source.address.withoutSlash, named: source.name, source.reader, display)
         }
         guard let followed = folder.followed, let moment = source.moment else {
-            guard let cluster = await preferring() else {
-                return try await newest(in: folder, source, skipsDamaged, display)
+            let identities = try await source.reader.stores.identities(of: folder.backups)
+            let mostClusters =
+                BackupIdentity.series(identities).count + identities.count(where: \.members.isEmpty)
+                + (folder.followed?.histories.count ?? 0)
+            guard mostClusters > 1, let cluster = await preferring() else {
+                return try await newest(in: folder, identities, source, skipsDamaged, display)
             }
-            return try await cluster.open(folder, source) { part throws(BackupProblem) in
-                try await newest(in: part, source, skipsDamaged, display)
+            return try await cluster.open(folder, identities, source) { part, identities throws(BackupProblem) in
+                try await newest(in: part, identities, source, skipsDamaged, display)
             }
         }
         let (file, choice) = try await restore(
@@ -62,9 +67,10 @@ extension OpenedBackup {
     }
 
     private static func newest(
-        in folder: BackupFolder, _ source: BackupSource, _ skipsDamaged: Bool, _ display: any WorkDisplay
+        in folder: BackupFolder, _ identities: [BackupIdentity], _ source: BackupSource, _ skipsDamaged: Bool,
+        _ display: any WorkDisplay
     ) async throws(BackupProblem) -> OpenedBackup {
-        var candidates = try await BackupCandidates(folder, source, display)
+        var candidates = try await BackupCandidates(folder, identities, source, display)
         var ways: [StoredMoment] = []
         if let followed = folder.followed,
             folder.backups.isEmpty || followed.histories.contains(where: { !$0.snapshots.isEmpty })

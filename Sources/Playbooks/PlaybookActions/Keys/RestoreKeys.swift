@@ -328,9 +328,7 @@ struct RestoreKeys: Action, ReadsFiles {
         guard let from = part.from else { return Past(keys: try await history(of: [part], cluster)) }
         let moment = Moment(at: part.time, revision: part.revision)
         let backup = try await storage.open(from, at: moment, cluster) {
-            // A cluster that does not say who it is has no backups of its own.
-            let view = try? await cluster.view()
-            return ConnectedCluster(id: view?.id ?? 0, members: Set(view?.members.map(\.id) ?? []))
+            ConnectedCluster(try? await cluster.view())
         }
         do throws(BackupProblem) {
             let keys = try await ExtractedKeys(part.selection, of: backup)

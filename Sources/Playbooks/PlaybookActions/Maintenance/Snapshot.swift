@@ -31,8 +31,9 @@ struct Snapshot: Action {
         keep-yearly work in the same way.
 
         Without encrypt-for, the step is refused if the file name ends in .age, or if this cluster's newest backup \
-        with the same name pattern is encrypted. For its first backup, a file with the added ending .age counts too, \
-        and so does a backup from before a restore. If that backup cannot be read, the snapshot is taken.
+        with the same name pattern is encrypted. Until the first file has that pattern, an earlier run's file with \
+        the added ending .age counts too. If that backup cannot be read, the snapshot is taken. A restore can give the \
+        cluster a new ID. Its earlier backups then count only if its peer URLs are on localhost.
 
         The step reads all earlier backups only if one of them may have to go. If that takes more than half of its \
         timeout, it saves the snapshot, deletes nothing, and raises retention-failed.
@@ -98,6 +99,8 @@ struct Snapshot: Action {
     var from: MemberSelector?
     @ArgumentGroup var kept: RetentionArguments
     @Argument("Replace an existing file.") var overwrite = false
+    @Argument("Without encrypt-for, save the snapshot although its name or the previous backup suggests encryption.")
+    var evenIfPlain = false
     @ArgumentGroup var format: NewBackupArguments
 
     struct Outputs: OutputSet {
@@ -142,7 +145,7 @@ struct Snapshot: Action {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        try format.expectEncryption(of: address)
+        if !evenIfPlain { try format.expectEncryption(of: address) }
         let view = try await cluster.view()
         let sources = try await sources(in: view, cluster)
         let source = sources[0]
@@ -166,7 +169,7 @@ struct Snapshot: Action {
         let keys = await permanentKeys(in: view, cluster)
         let free = await freeBytes(stores)
         let series = await readSeries(view, keys, isShort: free ?? .max < mostBytes(from: source), stores, cluster)
-        if saved == nil { try format.expectEncryption(of: address, after: series.encrypted) }
+        if saved == nil, !evenIfPlain { try format.expectEncryption(of: address, after: series.encrypted) }
         return Observation(
             sources: sources, policy: series.policy, freeBytes: free, saved: saved,
             notes: view.notes(revision: source.status?.revision ?? 0, keys: keys), stores: stores)

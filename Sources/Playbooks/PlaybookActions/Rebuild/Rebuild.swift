@@ -272,7 +272,7 @@ struct Rebuild: Action {
         _ from: String, into seen: inout Observation, _ view: ClusterView?, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [DatabaseMember] {
         let opened = try await backup.open(from, at: Moment(at: at, revision: revision), cluster) {
-            view.map { ConnectedCluster(id: $0.id, members: Set($0.members.map(\.id)), acceptsOthers: true) }
+            view.map { ConnectedCluster($0, acceptsOthers: true) }
         }
         // The restore reports a damaged backup.
         seen.backupContents = try? await opened.read(damage: .checkedByWork) { database throws(SnapshotError) in

@@ -114,7 +114,8 @@ struct EtcdctlTests {
     @Test(
         "A series of backups stays encrypted, and tells its losses", .needs(.v35),
         arguments: [
-            "encryption", "continued_encryption", "shared_directory", "leases_hide_nothing", "late_losses", "reading",
+            "encryption", "continued_encryption", "plain_on_purpose", "first_id_again", "shared_directory",
+            "leases_hide_nothing", "late_losses", "reading",
             "built_in_backup", "newest_age",
         ])
     func series(name: String) async throws { try await EtcdctlTrial.run(name) }

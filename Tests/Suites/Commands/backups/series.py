@@ -107,6 +107,7 @@ def continued_encryption():
     refused = {"code": 3, "says": "To stop encrypting on purpose"}
     with Cluster() as cluster, Cluster() as other:
         cluster.tool("snapshot", "save", "named/", f"encrypt-for={RECIPIENT}", "compress=true")
+        time.sleep(1)
         cluster.tool("snapshot", "save", "named/", **refused)
         cluster.tool("snapshot", "save", "named/", "--endpoints", other.urls[0])
 
@@ -128,16 +129,68 @@ def continued_encryption():
         cluster.tool("run", "caller.yaml", "--quiet", says="does not reach the called playbook")
 
 
+def plain_on_purpose():
+    """A plain series can lie beside an encrypted one, and the link saves whatever etcdctl would save."""
+    with Cluster() as cluster:
+        for day in 1, 2:
+            cluster.tool("snapshot", "save", f"both/etcd-2026010{day}T000000Z.db.age", f"encrypt-for={RECIPIENT}")
+            cluster.tool("snapshot", "save", f"both/etcd-2026010{day}T000000Z.db")
+
+        cluster.tool("snapshot", "save", "one/etcd-20260101T000000Z.db", f"encrypt-for={RECIPIENT}")
+        for name in "one/etcd-20260102T000000Z.db", "one/other.db.age":
+            cluster.tool("snapshot", "save", name, code=3, says="would not be encrypted")
+            cluster.tool("etcdctl", "snapshot", "save", name)
+            assert not is_encrypted((cluster.folder / name).read_bytes())
+
+
+def first_id_again():
+    """A restored cluster that starts without data has its first ID again, but the backups of that ID are stale."""
+    with Cluster() as cluster:
+        for _ in range(3):
+            cluster.ctl("put", "/month", "january")
+        night(cluster)
+        restore_with_new_id(cluster)
+        cluster.ctl("put", "/month", "june")
+        night(cluster)
+        start_empty(cluster)
+        assert b"june" in cluster.tool("diff", "backups", "--values")
+        for line in (
+            ("do", "restore-keys", "from=backups", "prefix=/"),
+            ("undelete", "/month", "--from", "backups", "--yes"),
+        ):
+            cluster.tool(*line)
+            assert cluster.ctl("get", "/month") == b"/month\njune\n"
+            cluster.ctl("del", "/month")
+
+        # After the repair, the backups of the first ID are the newest ones.
+        cluster.ctl("put", "/month", "july")
+        night(cluster)
+        cluster.ctl("del", "/month")
+        cluster.tool("do", "restore-keys", "from=backups", "prefix=/")
+        assert cluster.ctl("get", "/month") == b"/month\njuly\n"
+
+
 def shared_directory():
     """`diff` compares the cluster with its own backup, although a neighbour's is newer."""
+
+    def expect_own():
+        shown = cluster.tool("diff", "backups", "--format", "json")
+        assert b"later" in shown and b"foreign" not in shown and b'"own"' not in shown, shown
+
     with Cluster() as cluster, Cluster() as other:
         cluster.ctl("put", "own", "1")
         other.ctl("put", "foreign", "1")
         night(cluster)
         night(cluster, "--endpoints", other.urls[0])
         cluster.ctl("put", "later", "1")
-        shown = cluster.tool("diff", "backups", "--format", "json")
-        assert b"later" in shown and b"foreign" not in shown and b'"own"' not in shown, shown
+        expect_own()
+
+        # Once both have had backups at the same time, the neighbour's need not be readable.
+        cluster.ctl("del", "later")
+        night(cluster)
+        night(cluster, "--endpoints", other.urls[0], *ENCRYPTED)
+        cluster.ctl("put", "later", "1")
+        expect_own()
 
 
 def encryption():
