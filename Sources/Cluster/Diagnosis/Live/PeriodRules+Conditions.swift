@@ -116,8 +116,11 @@ extension PeriodRules {
         let problem =
             state == .neverStarted
             ? "has never been started" : member.isReachable ? "does not serve" : "does not respond"
-        return Finding(
+        var finding = Finding(
             .memberDown, [name], "\(name) \(problem)", figures: "\(member.healthProblem).\(others)", next: next)
+        // A member that responds is not lost, so its replacement is no advice.
+        if member.isReachable { finding.later = "if its host shows no cause, check any proxy in front of it" }
+        return finding
     }
 
     /// Nil if the members have a leader, and another rule must say why it serves no reads.
