@@ -26,14 +26,12 @@ extension CommandOutput: WorkDisplay {
     /// Opens a backup for a command whose result would be wrong with any other: it takes no older one in place of a
     /// damaged one, and refuses an ambiguous choice.
     ///
-    /// - Parameters:
-    ///   - takesRevision: whether `--revision` applies to this backup, and not to an earlier operand.
-    ///   - preferring: finds the cluster whose backups come first in a directory.
-    package func openExactly(
-        _ source: BackupSource, takesRevision: Bool = true, preferring: () async -> ConnectedCluster? = { nil }
-    ) async throws(SessionFailure) -> OpenedBackup {
+    /// - Parameter takesRevision: whether `--revision` applies to this backup, and not to an earlier operand.
+    package func openExactly(_ source: BackupSource, takesRevision: Bool = true) async throws(SessionFailure)
+        -> OpenedBackup
+    {
         let backup = try await SessionFailure.wrapping { () async throws(BackupProblem) in
-            try await OpenedBackup.open(source, skipsDamaged: false, self, preferring: preferring)
+            try await OpenedBackup.open(source, skipsDamaged: false, self)
         }
         if var objection = backup.choice?.objection() {
             if !takesRevision, backup.choice?.moment != nil {

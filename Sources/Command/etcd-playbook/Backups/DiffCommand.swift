@@ -2,7 +2,6 @@ import ArgumentParser
 import BackupStorage
 import ClusterBackup
 import ClusterReading
-import EtcdClient
 import PlaybookEngine
 import PlaybookHost
 import PlaybookJobs
@@ -69,7 +68,11 @@ struct DiffCommand: ReportingCommand, ClusterCommand {
 
     func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> DiffRecord {
         let source = try backups.source(from, output)
-        let (first, other) = try await open(source, typed, output)
+        let first = try await output.openExactly(source)
+        let other =
+            if let to { try await output.openExactly(BackupSource(to, source.reader), takesRevision: false) } else {
+                try await typed.connection.database(output)
+            }
         let sides = await concurrently([first, other]) { backup -> Result<KeySource, SessionFailure> in
             do throws(SessionFailure) { return .success(try await keys(of: backup)) } catch { return .failure(error) }
         }
@@ -82,22 +85,6 @@ struct DiffCommand: ReportingCommand, ClusterCommand {
     }
 
     func page(_ record: DiffRecord) -> Page { Page(record) }
-
-    /// The two backups, or the backup and a snapshot of the cluster.
-    private func open(_ source: BackupSource, _ typed: TypedLine, _ output: CommandOutput)
-        async throws(SessionFailure) -> (OpenedBackup, OpenedBackup)
-    {
-        if let to {
-            let first = try await output.openExactly(source)
-            return (first, try await output.openExactly(BackupSource(to, source.reader), takesRevision: false))
-        }
-        let client = try await typed.connection.client(output, readsOnly: true)
-        defer { client.close() }
-        let first = try await output.openExactly(source) {
-            ConnectedCluster(try? await client.memberList(linearizable: false), acceptsOthers: true)
-        }
-        return (first, try await output.download(client))
-    }
 
     private func keys(of backup: OpenedBackup) async throws(SessionFailure) -> KeySource {
         let selection = KeySelection(prefix: prefix)

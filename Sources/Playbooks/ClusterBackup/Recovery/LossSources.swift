@@ -92,7 +92,9 @@ extension LostKeysSearch {
         let identities = try await StepFailure.wrapping { [from] () async throws(BackupProblem) in
             try await from.reader.stores.identities(of: folder.backups)
         }
-        let ours = try await ownSeries(among: BackupIdentity.series(identities), from.reader)
+        // Other clusters can have backups in the same folder.
+        let members = Set((try? await client.memberList().members.map(\.id)) ?? [])
+        let ours = BackupIdentity.series(identities).first { $0.contains { !$0.members.isDisjoint(with: members) } }
         let others = ours.map { ours in
             NewestBackups(identities).backups.contains(where: ours.contains) ? identities : ours
         }
@@ -137,21 +139,6 @@ extension LostKeysSearch {
             + (stretches.map(LossSource.changes) + states.map { .state($0.state) } + snapshots).sorted {
                 $0.end > $1.end
             }
-    }
-
-    /// The snapshots of the connected cluster; nil if it has none. Other clusters can have some in the same folder.
-    private func ownSeries(among series: [[BackupIdentity]], _ reader: BackupReader) async throws(StepFailure)
-        -> [BackupIdentity]?
-    {
-        let connected = ConnectedCluster(try? await client.memberList())
-        for later in connected.successors(among: series).map(\.backups) {
-            let isOwn = try await StepFailure.wrapping { () async throws(BackupProblem) in
-                let backup = try await OpenedBackup.open(file: BackupAddress(later[0].path), reader, display)
-                return try await connected.hasSamePeers(as: backup)
-            }
-            if isOwn { return later }
-        }
-        return series.first(where: connected.isOwn)
     }
 
     /// The changes that the cluster still has; with those of a follower before them, if there is no gap in between.

@@ -76,7 +76,7 @@ struct BackupCandidates {
         }
     }
 
-    static func entry(for predecessor: BackupIdentity, before chosen: BackupIdentity) -> Attention {
+    private static func entry(for predecessor: BackupIdentity, before chosen: BackupIdentity) -> Attention {
         var message =
             "the directory also has older backups from another cluster, or from this cluster before a restore; "
             + "the newest of them is \(predecessor.path)"

@@ -1,33 +1,19 @@
 import BackupStorage
 package import ClusterObservation
-package import EtcdClient
 import EtcdSnapshot
 import PlaybookRecord
 
-/// The cluster that a backup is restored into, or compared with. Other clusters can have backups in the same folder.
+/// The cluster that a backup is restored into. Other clusters can have backups in the same folder.
 package struct ConnectedCluster: Sendable {
     private let id: UInt64
     private let members: Set<UInt64>
     private let peerURLs: Set<String>
-    private let acceptsOthers: Bool
 
-    /// - Parameters:
-    ///   - view: nil for a cluster that does not say who it is, and so has no backups of its own.
-    ///   - acceptsOthers: whether the newest backup of all will do if this cluster has none, as after a restore has
-    ///     given it a new ID. Otherwise a folder with several other clusters is ambiguous.
-    package init(_ view: ClusterView?, acceptsOthers: Bool = false) {
+    /// - Parameter view: nil for a cluster that does not say who it is, and so has no backups of its own.
+    package init(_ view: ClusterView?) {
         id = view?.id ?? 0
         members = Set(view?.members.map(\.id) ?? [])
         peerURLs = Set(view?.members.flatMap(\.peerURLs) ?? [])
-        self.acceptsOthers = acceptsOthers
-    }
-
-    /// The same from the member list, for which only one member must respond.
-    package init(_ list: MemberListResponse?, acceptsOthers: Bool = false) {
-        id = list?.header.clusterID ?? 0
-        members = Set(list?.members.map(\.id) ?? [])
-        peerURLs = Set(list?.members.flatMap(\.peerURLs) ?? [])
-        self.acceptsOthers = acceptsOthers
     }
 
     /// Opens the newest backup of this cluster in a folder. If it has none, it opens the newest of all.
@@ -49,14 +35,13 @@ package struct ConnectedCluster: Sendable {
         let lineages = try await folder.followed?.lineages(source.reader) ?? []
         let own = Array(series.filter(isOwn).joined())
         guard !own.isEmpty || lineages.contains(where: { $0.cluster == id }) else {
-            let backup = try await newest(folder, identities)
-            return acceptsOthers ? backup : Self.doubting(backup, among: series, lineages, in: source.name)
-        }
-        for later in successors(among: series, lineages) {
-            let backup = try await open(later.backups, later.lineages)
-            if try await hasSamePeers(as: backup) { return backup }
+            return Self.doubting(try await newest(folder, identities), among: series, lineages, in: source.name)
         }
         var unknown = identities.filter(\.members.isEmpty)
+        for later in successors(among: series, lineages) {
+            let backup = try await open(later.backups + unknown, later.lineages)
+            if try await hasSamePeers(as: backup) { return backup }
+        }
         while true {
             let backup = try await open(own + unknown, lineages.filter { $0.cluster ?? id == id })
             guard var choice = backup.choice else { return backup }
@@ -66,24 +51,32 @@ package struct ConnectedCluster: Sendable {
                 let identity = try await backup.identity()
                 if !identity.members.isEmpty, !isOwn([identity]) { continue }
             }
-            if let chosen = own.first(where: { $0.path == choice.path }) {
-                let earlier = series.filter { !isOwn($0) && $0.allSatisfy { $0.taken < chosen.taken } }
-                choice.predecessors += NewestBackups(own + earlier.joined()).predecessors.map {
-                    BackupCandidates.entry(for: $0, before: chosen)
-                }
+            if let newer = newestOfOthers(among: series, lineages), newer.taken > choice.time.milliseconds {
+                choice.gaps.append(
+                    "a newer backup is skipped: \(newer.path) has another cluster ID; to use it, specify its path")
             }
             return OpenedBackup(backup.file, name: backup.name, choice: choice)
         }
     }
 
+    private func newestOfOthers(among series: [[BackupIdentity]], _ lineages: [Lineage])
+        -> (path: String, taken: Int64)?
+    {
+        let snapshots = series.filter { !isOwn($0) }.map { ($0[0].path, $0[0].taken) }
+        let followed = lineages.filter { $0.cluster ?? id != id }.map {
+            ("\($0.histories[0].address)", $0.ended.milliseconds)
+        }
+        return (snapshots + followed).max { $0.1 < $1.1 }
+    }
+
     /// Whether these backups of one cluster have the IDs of this cluster.
-    func isOwn(_ series: [BackupIdentity]) -> Bool { series.contains { !$0.members.isDisjoint(with: members) } }
+    private func isOwn(_ series: [BackupIdentity]) -> Bool { series.contains { !$0.members.isDisjoint(with: members) } }
 
     /// The backups of each other ID that has begun after this cluster's last backup, the newest first.
     ///
     /// They may be this cluster's too. A restore can give a cluster new IDs, and if it later starts without data, its
     /// flags give it the first IDs again. Only ``hasSamePeers(as:)`` tells such backups from a neighbour's.
-    func successors(among series: [[BackupIdentity]], _ lineages: [Lineage] = [])
+    private func successors(among series: [[BackupIdentity]], _ lineages: [Lineage])
         -> [(backups: [BackupIdentity], lineages: [Lineage])]
     {
         let ends =
@@ -97,7 +90,7 @@ package struct ConnectedCluster: Sendable {
     }
 
     /// Whether a member in a backup has a peer URL of this cluster.
-    func hasSamePeers(as backup: OpenedBackup) async throws(BackupProblem) -> Bool {
+    private func hasSamePeers(as backup: OpenedBackup) async throws(BackupProblem) -> Bool {
         let members = try await backup.read(damage: .checkedByWork) { database throws(SnapshotError) in
             try database.members()
         }

@@ -20,8 +20,10 @@ struct RestoreKeys: Action, ReadsFiles {
         Without from, the keys are read from the cluster's own history, which goes back to the last compaction. A key that \
         exists with another value is kept, unless existing: overwrite is set. All other keys of the cluster stay unchanged.
 
-        If from is a directory, the step uses the newest backup of the connected cluster. If the directory has no \
-        backup of this cluster, but backups of several others, the step is refused, and names the newest backup of each.
+        If from is a directory, the step uses the newest backup of the connected cluster, and warns if another \
+        cluster has a newer one. A restore can change the cluster's ID. So if all backups of another ID are newer, the \
+        step opens the newest, and uses it if it has a peer URL of this cluster. If the directory has no backup of \
+        this cluster, but backups of several others, the step is refused, and names the newest backup of each.
 
         A key that had a lease gets that lease again if it still exists, and if the user may write its other keys. \
         Otherwise a key that is overwritten keeps its current lease. Any other such key is left out, so that a lock or \

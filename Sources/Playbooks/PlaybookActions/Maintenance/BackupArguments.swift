@@ -175,11 +175,12 @@ extension OpenedBackup {
     /// The entries of a step that restores this backup, which name the last backups of the clusters before it.
     var notesOnPredecessors: [StepNote] { (choice?.predecessors ?? []).map(StepNote.init) }
 
-    /// What a report says about the choice of this backup.
+    /// What a report says about the choice of this backup. A run that reuses its plan does not open the backup again,
+    /// so the warnings must be among these notes.
     var notes: [StepNote] {
         guard let choice else { return [] }
         let source = "uses \(choice.path)" + (choice.revision.map { ", revision \($0)" } ?? "") + ", of \(choice.time)"
-        return ([source] + (choice.moment?.notes ?? [])).asNotes
+        return ([source] + (choice.moment?.notes ?? [])).asNotes + choice.gaps.map(StepNote.warning)
     }
 }
 

@@ -271,9 +271,7 @@ struct Rebuild: Action {
     private func open(
         _ from: String, into seen: inout Observation, _ view: ClusterView?, _ cluster: ClusterReader
     ) async throws(StepFailure) -> [DatabaseMember] {
-        let opened = try await backup.open(from, at: Moment(at: at, revision: revision), cluster) {
-            view.map { ConnectedCluster($0, acceptsOthers: true) }
-        }
+        let opened = try await backup.open(from, at: Moment(at: at, revision: revision), cluster)
         // The restore reports a damaged backup.
         seen.backupContents = try? await opened.read(damage: .checkedByWork) { database throws(SnapshotError) in
             try database.summarize()

@@ -238,7 +238,9 @@ package struct Planner: PlaybookWalk {
                 planned.isCertainIteration = isFixed && placement.iteration != nil && placement.hasFixedItems
                 await record(ready, of: action, in: &planned, uncertainties, assuming: found.assumed, placement)
                 planned.record.notes += missingRights.asNotes + ready.effects.flatMap(\.notesOnLogin)
-                if earlierRun == nil { planned.record.notes += configuration.log.log(of: step.number).notes }
+                if earlierRun == nil {
+                    planned.record.notes += configuration.log.log(of: step.number).notes(beside: ready.notes)
+                }
             }
         } catch {
             recordOutcome(error.whereItRuns(planned.uncertainties ?? []), in: &planned)

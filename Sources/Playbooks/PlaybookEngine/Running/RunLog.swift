@@ -353,3 +353,8 @@ extension Value {
         }
     }
 }
+
+extension RunLog.StepLog {
+    /// The notes that the step's prediction or result does not have already.
+    func notes(beside others: [StepNote]) -> [StepNote] { notes.filter { !others.contains($0) } }
+}

@@ -244,7 +244,7 @@ extension Runner {
         let log = configuration.log.log(of: record.number)
         record.guards = log.guards
         record.changed = log.changed
-        record.notes = result.notes + log.notes
+        record.notes = result.notes + log.notes(beside: result.notes)
         let severity = Severity(isOfCommand: configuration.consent.isOfCommand, isInLoop: record.iteration != nil)
         record.effects = log.effects(with: result.effects).flatMap { log.records(of: $0, kind: severity.kind(of: $0)) }
         // What a prediction says about a change is no trouble if the step has failed before it.

@@ -177,8 +177,8 @@ struct RebuildTests {
         }
     }
 
-    @Test("A cluster goes back to its own encrypted backup in a shared directory, and no plain snapshot is left")
-    func sharedDirectory() async throws {
+    @Test("A cluster goes back to its encrypted backup, and no plain snapshot is left")
+    func encryptedWayBack() async throws {
         try await RebuildHosts.with(.one) { hosts in
             let key = "AGE-SECRET-KEY-1NZTLNRTPE8ZQY9P9SZNCX244D93H5PFU2FZDV6WZ2V9UNM2SSFQSXSSMHU"
             let backup = [
@@ -186,9 +186,6 @@ struct RebuildTests {
             ]
             try await hosts.put("early")
             (try await hosts.tool(backup)).expect(0)
-            try await withEtcdCluster(.one) { other in
-                (try await hosts.tool(backup, adding: ["ETCDCTL_ENDPOINTS": other.endpoints[0]])).expect(0)
-            }
             try await hosts.put("late")
             let back = try await hosts.rebuild(
                 "from=backups", "go-back=true", "decrypt-with={env: KEY}", adding: ["KEY": key])

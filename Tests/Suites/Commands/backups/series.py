@@ -154,13 +154,8 @@ def first_id_again():
         night(cluster)
         start_empty(cluster)
         assert b"june" in cluster.tool("diff", "backups", "--values")
-        for line in (
-            ("do", "restore-keys", "from=backups", "prefix=/"),
-            ("undelete", "/month", "--from", "backups", "--yes"),
-        ):
-            cluster.tool(*line)
-            assert cluster.ctl("get", "/month") == b"/month\njune\n"
-            cluster.ctl("del", "/month")
+        cluster.tool("do", "restore-keys", "from=backups", "prefix=/")
+        assert cluster.ctl("get", "/month") == b"/month\njune\n"
 
         # After the repair, the backups of the first ID are the newest ones.
         cluster.ctl("put", "/month", "july")
@@ -171,25 +166,24 @@ def first_id_again():
 
 
 def shared_directory():
-    """`diff` compares the cluster with its own backup, although a neighbour's is newer."""
+    """`restore-keys` takes the cluster's own backup, and names a neighbour's newer one."""
 
     def expect_own():
-        shown = cluster.tool("diff", "backups", "--format", "json")
-        assert b"later" in shown and b"foreign" not in shown and b'"own"' not in shown, shown
+        cluster.ctl("del", "/own")
+        newest = files(cluster)[-1].name
+        cluster.tool("do", "restore-keys", "from=backups", "prefix=/", says=f"{newest} has another cluster ID")
+        assert cluster.ctl("get", "--prefix", "/") == b"/own\n1\n"
 
     with Cluster() as cluster, Cluster() as other:
-        cluster.ctl("put", "own", "1")
-        other.ctl("put", "foreign", "1")
+        cluster.ctl("put", "/own", "1")
+        other.ctl("put", "/foreign", "1")
         night(cluster)
         night(cluster, "--endpoints", other.urls[0])
-        cluster.ctl("put", "later", "1")
         expect_own()
 
         # Once both have had backups at the same time, the neighbour's need not be readable.
-        cluster.ctl("del", "later")
         night(cluster)
         night(cluster, "--endpoints", other.urls[0], *ENCRYPTED)
-        cluster.ctl("put", "later", "1")
         expect_own()
 
 
