@@ -13,7 +13,7 @@ package struct EarlierBackups: Sendable {
     /// The other files, of a run that has overtaken this one, or of a wrong clock.
     let laterFiles: [StoredFile]
     /// If the series has no file yet, the newest one of an earlier run whose name has the added ending `.age`.
-    /// `snapshot save` chooses that ending itself. A job that writes both kinds of files is not meant.
+    /// `snapshot save` adds that ending itself, so a forgotten `encrypt-for` begins a new series.
     private let encryptedVariant: StoredFile?
     /// What the last of `files` are, in the same order.
     private(set) var found: [NotedBackup] = []

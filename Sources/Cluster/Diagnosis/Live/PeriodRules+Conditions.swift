@@ -118,7 +118,7 @@ extension PeriodRules {
             ? "has never been started" : member.isReachable ? "does not serve" : "does not respond"
         var finding = Finding(
             .memberDown, [name], "\(name) \(problem)", figures: "\(member.healthProblem).\(others)", next: next)
-        // A member that responds is not lost, so its replacement is no advice.
+        // A member that responds is not lost, so the usual advice to replace it would be wrong.
         if member.isReachable { finding.later = "if its host shows no cause, check any proxy in front of it" }
         return finding
     }

@@ -20,7 +20,7 @@ struct BackupCandidates {
     private(set) var gaps: [String] = []
 
     /// So many files are fetched at most to find the backup before the newest one.
-    private static let timeout = 4
+    private static let maxFetches = 4
 
     /// - Parameter all: what the backups of the folder are.
     init(_ folder: BackupFolder, _ all: [BackupIdentity], _ source: BackupSource, _ display: any WorkDisplay)
@@ -44,7 +44,7 @@ struct BackupCandidates {
 
     /// The newest one that is not left out; nil if there is none after `time`, in milliseconds.
     mutating func next(after time: Int64, without left: Set<String>) async -> OpenedBackup.Choice? {
-        var budget = Self.timeout
+        var budget = Self.maxFetches
         while true {
             let found = NewestBackups(own)
             guard let index = found.backups.firstIndex(where: { !left.contains($0.path) && $0.taken > time }) else {
@@ -61,7 +61,7 @@ struct BackupCandidates {
                 }
                 gaps.append(
                     """
-                    \(first.path) is not compared with an earlier backup: the \(Self.timeout) files before it belong \
+                    \(first.path) is not compared with an earlier backup: the \(Self.maxFetches) files before it belong \
                     to other clusters, or cannot be read; give each cluster its own directory
                     """)
             }
