@@ -94,7 +94,17 @@ extension LostKeysSearch {
         }
         // Other clusters can have backups in the same folder.
         let members = Set((try? await client.memberList().members.map(\.id)) ?? [])
-        let ours = BackupIdentity.series(identities).first { $0.contains { !$0.members.isDisjoint(with: members) } }
+        let series = BackupIdentity.series(identities)
+        let ours = series.first { $0.contains { !$0.members.isDisjoint(with: members) } }
+        if let ours, series.count > 1, folder.followed == nil {
+            let isBehind = try await header().revision < ours[0].revision
+            let others = series.filter { $0 != ours }.map(BackupPeriod.init)
+            if let doubt = BackupPeriod.doubt(
+                about: (ours[0].path, ours[0].taken), among: others, clusterIsBehind: isBehind)
+            {
+                throw StepFailure(.refused, doubt.text, help: StepFailure.advice(toChooseAmong: doubt.candidates))
+            }
+        }
         let others = ours.map { ours in
             NewestBackups(identities).backups.contains(where: ours.contains) ? identities : ours
         }
@@ -282,8 +292,12 @@ extension StepFailure {
             .refused,
             "\(folder) has backups from several clusters, or from before and after a restore, and none from the "
                 + "connected cluster",
-            help: "name the backup that you mean: --from \(CommandWords.quoted(CommandWords.path(one))), or --from "
-                + CommandWords.quoted(CommandWords.path(other)))
+            help: advice(toChooseAmong: [one, other]))
+    }
+
+    fileprivate static func advice(toChooseAmong backups: [String]) -> String {
+        let flags = backups.map { "--from \(CommandWords.quoted(CommandWords.path($0)))" }
+        return "name the backup that you mean: \(flags.joined(separator: ", or "))"
     }
 }
 

@@ -6,12 +6,14 @@ import PlaybookRecord
 /// The cluster that a backup is restored into. Other clusters can have backups in the same folder.
 package struct ConnectedCluster: Sendable {
     private let id: UInt64
+    private let revision: Int64
     private let members: Set<UInt64>
     private let peerURLs: Set<String>
 
     /// - Parameter view: nil for a cluster that does not say who it is, and so has no backups of its own.
     package init(_ view: ClusterView?) {
         id = view?.id ?? 0
+        revision = view?.revision ?? 0
         members = Set(view?.members.map(\.id) ?? [])
         peerURLs = Set(view?.members.flatMap(\.peerURLs) ?? [])
     }
@@ -34,11 +36,12 @@ package struct ConnectedCluster: Sendable {
         let series = BackupIdentity.series(identities)
         let lineages = try await folder.followed?.lineages(source.reader) ?? []
         let own = Array(series.filter(isOwn).joined())
-        guard !own.isEmpty || lineages.contains(where: { $0.cluster == id }) else {
+        let ends = own.map(\.taken) + lineages.filter { $0.cluster == id }.map(\.ended.milliseconds)
+        guard let ended = ends.max() else {
             return Self.doubting(try await newest(folder, identities), among: series, lineages, in: source.name)
         }
         var unknown = identities.filter(\.members.isEmpty)
-        for later in successors(among: series, lineages) {
+        for later in successors(after: ended, among: series, lineages) {
             let backup = try await open(later.backups + unknown, later.lineages)
             if try await hasSamePeers(as: backup) { return backup }
         }
@@ -51,7 +54,14 @@ package struct ConnectedCluster: Sendable {
                 let identity = try await backup.identity()
                 if !identity.members.isEmpty, !isOwn([identity]) { continue }
             }
-            if let newer = newestOfOthers(among: series, lineages), newer.taken > choice.time.milliseconds {
+            let others =
+                series.filter { !isOwn($0) }.map(BackupPeriod.init)
+                + lineages.filter { $0.cluster ?? id != id }.map(BackupPeriod.init)
+            if let doubt = BackupPeriod.doubt(
+                about: (choice.path, ended), among: others, clusterIsBehind: revision < choice.revision ?? 0)
+            {
+                choice.doubts.insert(doubt, at: 0)
+            } else if let newer = others.max(by: { $0.ended < $1.ended }), newer.ended > choice.time.milliseconds {
                 choice.gaps.append(
                     "a newer backup is skipped: \(newer.path) has another cluster ID; to use it, specify its path")
             }
@@ -59,29 +69,15 @@ package struct ConnectedCluster: Sendable {
         }
     }
 
-    private func newestOfOthers(among series: [[BackupIdentity]], _ lineages: [Lineage])
-        -> (path: String, taken: Int64)?
-    {
-        let snapshots = series.filter { !isOwn($0) }.map { ($0[0].path, $0[0].taken) }
-        let followed = lineages.filter { $0.cluster ?? id != id }.map {
-            ("\($0.histories[0].address)", $0.ended.milliseconds)
-        }
-        return (snapshots + followed).max { $0.1 < $1.1 }
-    }
-
     /// Whether these backups of one cluster have the IDs of this cluster.
     private func isOwn(_ series: [BackupIdentity]) -> Bool { series.contains { !$0.members.isDisjoint(with: members) } }
 
     /// The backups of each other ID that has begun after this cluster's last backup, the newest first.
     ///
-    /// They may be this cluster's too. A restore can give a cluster new IDs, and if it later starts without data, its
-    /// flags give it the first IDs again. Only ``hasSamePeers(as:)`` tells such backups from a neighbour's.
-    private func successors(among series: [[BackupIdentity]], _ lineages: [Lineage])
+    /// They may be this cluster's from the time after a restore. ``hasSamePeers(as:)`` can show that.
+    private func successors(after last: Int64, among series: [[BackupIdentity]], _ lineages: [Lineage])
         -> [(backups: [BackupIdentity], lineages: [Lineage])]
     {
-        let ends =
-            series.filter(isOwn).joined().map(\.taken) + lineages.filter { $0.cluster == id }.map(\.ended.milliseconds)
-        guard let last = ends.max() else { return [] }
         let ofSnapshots = series.filter { !isOwn($0) && $0.allSatisfy { $0.taken >= last } }
             .map { (end: $0[0].taken, backups: $0, lineages: [Lineage]()) }
         let followed = lineages.filter { $0.cluster ?? id != id && $0.began.milliseconds >= last && $0.newest != nil }

@@ -22,8 +22,12 @@ struct RestoreKeys: Action, ReadsFiles {
 
         If from is a directory, the step uses the newest backup of the connected cluster, and warns if another \
         cluster has a newer one. A restore can change the cluster's ID. So if all backups of another ID are newer, the \
-        step opens the newest, and uses it if it has a peer URL of this cluster. If the directory has no backup of \
-        this cluster, but backups of several others, the step is refused, and names the newest backup of each.
+        step opens the newest, and uses it if it has a peer URL of this cluster.
+
+        The step is refused, and names the candidates, if the directory has backups of several other clusters and none \
+        of this one. It is also refused if this cluster's backup may be stale. That is so if another ID has a newer \
+        backup, and two of these statements are true: all backups of that ID are newer; its newest backup is over \
+        48 hours newer; the cluster has a lower revision than its own backup.
 
         A key that had a lease gets that lease again if it still exists, and if the user may write its other keys. \
         Otherwise a key that is overwritten keeps its current lease. Any other such key is left out, so that a lock or \

@@ -187,6 +187,42 @@ def shared_directory():
         expect_own()
 
 
+def stale_own_backup():
+    """Another ID with other peer URLs can be this cluster after a restore. Then only the operator can choose."""
+    with Cluster() as cluster, Cluster() as other:
+        for _ in range(50):
+            cluster.ctl("put", "/key", "own")
+        other.ctl("put", "/key", "other")
+        cluster.ctl("snapshot", "save", "own.db")
+        other.ctl("snapshot", "save", str(cluster.folder / "other.db"))
+
+        def check(days_of_other, is_refused):
+            """The cluster's own backup is from 10 January."""
+            shutil.rmtree(cluster.folder / "backups", ignore_errors=True)
+            (cluster.folder / "backups").mkdir()
+            names = {}
+            for source, day in ("own", 10), *(("other", day) for day in days_of_other):
+                names[source] = f"backups/etcd-202001{day:02}T000000Z.db"
+                shutil.copyfile(cluster.folder / f"{source}.db", cluster.folder / names[source])
+            for words in ("do", "restore-keys", "prefix=/", "from=backups"), ("undelete", "/key", "--from", "backups"):
+                cluster.ctl("del", "/key")
+                ended = cluster.run(TOOL, *words, "--yes", "--quiet")
+                assert ended.returncode == (3 if is_refused else 0), (days_of_other, ended)
+                assert cluster.ctl("get", "/key") == (b"" if is_refused else b"/key\nown\n"), (days_of_other, words)
+                assert not is_refused or all(name.encode() in ended.stderr for name in names.values()), ended
+
+        check([11], is_refused=False)
+        check([9, 16], is_refused=False)
+        check([11, 16], is_refused=True)
+        start_empty(cluster)
+        check([9], is_refused=False)
+        check([9, 11], is_refused=False)
+        check([11], is_refused=True)
+        check([9, 16], is_refused=True)
+        cluster.tool("do", "restore-keys", "prefix=/", "from=backups/etcd-20200116T000000Z.db")
+        assert cluster.ctl("get", "/key") == b"/key\nother\n"
+
+
 def encryption():
     with Cluster() as cluster, Cluster() as other, Store(cluster) as store:
         cluster.tool("snapshot", "save", "plain.db.age", code=3, says="choose a name without that ending")

@@ -1,0 +1,50 @@
+import BackupStorage
+import EtcdSnapshot
+import PlaybookRecord
+
+/// The time in which one cluster ID has had backups in a folder.
+struct BackupPeriod {
+    /// Its newest backup.
+    let path: String
+    /// In milliseconds since 1970.
+    let began: Int64
+    let ended: Int64
+
+    /// Nightly jobs of neighbours are never this far apart.
+    private static let longGap: Int64 = 48 * 3_600_000
+
+    /// - Parameter series: the backups of one cluster, the newest first.
+    init(_ series: [BackupIdentity]) {
+        path = series[0].path
+        began = series.map(\.taken).min() ?? series[0].taken
+        ended = series[0].taken
+    }
+
+    init(_ lineage: Lineage) {
+        path = "\(lineage.histories[0].address)"
+        began = lineage.began.milliseconds
+        ended = lineage.ended.milliseconds
+    }
+
+    /// Refuses to choose if the newest backup with the connected cluster's ID is probably stale.
+    ///
+    /// A restore can give a cluster a new ID, and its flags can later give it the first ID again. The backups from the
+    /// time between look like a neighbour's. Each of the three signs is usual in a shared folder, so it takes two.
+    ///
+    /// - Parameters:
+    ///   - own: the backup, and when the backups of its ID end.
+    ///   - clusterIsBehind: whether the cluster has a lower revision than that backup.
+    static func doubt(
+        about own: (path: String, ended: Int64), among others: [BackupPeriod], clusterIsBehind: Bool
+    ) -> Doubt? {
+        let likely = others.filter { other in
+            let signs = [other.began >= own.ended, other.ended > own.ended + longGap, clusterIsBehind]
+            return other.ended > own.ended && signs.count(where: \.self) >= 2
+        }
+        guard let newer = likely.max(by: { $0.ended < $1.ended }) else { return nil }
+        return Doubt(
+            "the newest backup with this cluster's ID, \(own.path), may be stale. \(newer.path) is newer and has "
+                + "another ID, so it is from another cluster, or from this cluster after a restore",
+            candidates: [own.path, newer.path])
+    }
+}
