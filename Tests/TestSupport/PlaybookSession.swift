@@ -89,7 +89,8 @@ package struct PlannedSession: Sendable {
     ///
     /// - Parameter meanwhile: what happens after the review.
     package func saved(_ meanwhile: (inout SavedPlan) async throws -> Void = { _ in }) async throws -> PlannedSession {
-        var (saving, running) = (setting, setting)
+        var saving = setting
+        var running = setting
         saving.reporting.isSaved = true
         let reviewed = await Planner.plan(saving)
         var saved = SavedPlan(expires: .now(), inputs: GivenInputs(), plan: Runner.record(of: reviewed, saving))

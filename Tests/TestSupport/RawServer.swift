@@ -85,7 +85,8 @@ package struct RawConnection: Sendable {
         guard let port = url.split(separator: ":").last.flatMap({ UInt16($0) }),
             let socket = try? Socket.connected(port: port)
         else { return }
-        let (server, responded) = (RawConnection(descriptor: socket.descriptor), DispatchSemaphore(value: 0))
+        let server = RawConnection(descriptor: socket.descriptor)
+        let responded = DispatchSemaphore(value: 0)
         BlockingThread.start {
             while let bytes = server.read(), write(bytes) {}
             shutdown(descriptor, Int32(SHUT_RDWR))

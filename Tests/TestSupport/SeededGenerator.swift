@@ -70,7 +70,8 @@ package enum RandomMessage {
     ]
 
     private static func varint(_ number: UInt64) -> [UInt8] {
-        var (left, bytes) = (number, [UInt8]())
+        var left = number
+        var bytes = [UInt8]()
         while left >= 128 {
             bytes.append(UInt8(left & 127) | 128)
             left >>= 7

@@ -5,7 +5,8 @@ import Testing
 extension ClusterMember {
     /// Makes each sync of the member's files wait, until the returned process ends; nil if this user may not trace it.
     package func delaySyncs(by delay: Duration, _ folder: TemporaryFolder) async throws -> ChildProcess? {
-        let (pid, log) = (try #require(pid), folder.file("strace"))
+        let pid = try #require(pid)
+        let log = folder.file("strace")
         let arguments = [
             "-f", "-p", "\(pid)", "-e", "trace=fsync,fdatasync", "-e",
             "inject=fsync,fdatasync:delay_enter=\(Int(delay / .microseconds(1)))",

@@ -79,7 +79,8 @@ package final class StubNameServer: Sendable {
     }
 
     private func answer(_ query: [UInt8]) -> [UInt8]? {
-        var (labels, index): ([String], Int) = ([], 12)
+        var labels: [String] = []
+        var index: Int = 12
         while index < query.count, query[index] != 0 {
             let end = index + 1 + Int(query[index])
             guard end < query.count else { return nil }

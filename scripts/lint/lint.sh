@@ -32,7 +32,9 @@ fi
 
 # A line does one thing. Only a swap needs both assignments at once.
 name='[\w.$?\[\] +-]+'
-if grep -nP "(^ *|\{ | in |: )(?!\(($name), ($name)\) = \(\3, \2\))\([a-z_][\w.$?\[\] +-]*(, $name)+\) =( \(|$)" "${existing[@]}"; then
+assignment="(^ *|\{ | in |: )(?!\(($name), ($name)\) = \(\3, \2\))\([a-z_][\w.$?\[\] +-]*(, $name)+\) =( \(|$)"
+declaration='\b(let|var) \([\w, ]+\)(: \(.*\))? = \(($|([^()]|(\(([^()]|(?-2))*\)))*,)'
+if grep -nP "$assignment|$declaration" "${existing[@]}"; then
     echo 'lint: write one assignment in each statement' >&2
     exit 1
 fi

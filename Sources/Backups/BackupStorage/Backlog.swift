@@ -13,7 +13,8 @@ actor Backlog {
     }
 
     private var pieces: ArraySlice<Piece> = []
-    private var (inMemory, onDisk) = (0, 0)
+    private var inMemory = 0
+    private var onDisk = 0
     /// The file that takes the next piece. A file is gone when its last piece is taken.
     private var file: (content: UnnamedFile, size: Int)?
     private var usesDisk = true

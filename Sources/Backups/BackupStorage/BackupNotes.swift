@@ -78,7 +78,8 @@ extension BackupNotes {
             let start = end.indices.last(where: { end[$0...].starts(with: Self.magic) })
         else { return nil }
         let text = String(decoding: end.dropFirst(start + 8).dropLast(), as: UTF8.self)
-        var (sum, length) = (CRC32C(), Int(offset) + start)
+        var sum = CRC32C()
+        let length = Int(offset) + start
         for store in stride(from: 0, to: length, by: 1 << 16) {
             guard let piece = try? file.read(from: store, count: min(1 << 16, length - store)) else { return nil }
             sum.update(piece)

@@ -90,7 +90,8 @@ package struct BackupReader: Sendable {
     ) async throws(Failure) {
         var reading: [Task<Result<ChangeSegment, BackupProblem>, Never>] = []
         defer { for task in reading { task.cancel() } }
-        var (rest, bytes) = (segments[...], Int64(0))
+        var rest = segments[...]
+        var bytes = Int64(0)
         // Each read at a time needs a connection, which is worth its handshake only for several files.
         let most = min(segments.first.map { stores.of($0.address).readsAtOnce } ?? 1, max(segments.count / 4, 4))
         for segment in segments {
@@ -126,7 +127,8 @@ package struct BackupReader: Sendable {
         _ address: BackupAddress, stored: [UInt8]? = nil, _ progress: SnapshotProgress?,
         _ take: ([UInt8]) async throws(BackupProblem) -> Void
     ) async throws(BackupProblem) -> (modified: Timestamp?, isEncrypted: Bool) {
-        var (decryption, first): (AgeDecryption?, StoredFacts?) = (nil, nil)
+        var decryption: AgeDecryption? = nil
+        var first: StoredFacts? = nil
         nonisolated(nonsending) func add(_ piece: [UInt8], _ facts: StoredFacts) async throws(BackupProblem) {
             if first == nil {
                 first = facts

@@ -33,7 +33,9 @@ package struct KubernetesObject: Sendable, Hashable {
         }
         let object = value.withUnsafeBytes { bytes -> KubernetesObject? in
             let message = UnsafeRawBufferPointer(rebasing: bytes[Self.protobufMark.count...])
-            var (object, kind, isDamaged) = (KubernetesObject(), "", false)
+            var object = KubernetesObject()
+            var kind = ""
+            var isDamaged = false
             isDamaged =
                 !Self.eachField(of: message) { number, content in
                     switch number {

@@ -35,7 +35,8 @@ package struct ObjectFields: Sendable {
     /// Integers are given as text. Nil if it is no message.
     private static func fields(_ message: [UInt8]) -> [Field]? {
         message.withUnsafeBytes { bytes in
-            var (reader, found) = (MessageFields(bytes), [Field]())
+            var reader = MessageFields(bytes)
+            var found = [Field]()
             while let (number, value) = reader.next() {
                 switch value {
                 case .bytes(let bytes): found.append((number, Array(bytes)))

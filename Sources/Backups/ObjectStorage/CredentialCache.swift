@@ -71,14 +71,16 @@ package final class CredentialCache: Sendable {
     private func renew() async throws(StoreError) -> AccessKeys {
         defer { state.withLock { $0.isRenewing = false } }
         do throws(StoreError) {
-            let (issued, now) = (try await login.fetch(), now())
+            let issued = try await login.fetch()
+            let now = now()
             state.withLock {
                 $0.issued = issued
                 $0.renewal = issued.renewal(after: now)
             }
             return issued.keys
         } catch {
-            let (old, now) = (state.withLock { $0.issued }, now())
+            let old = state.withLock { $0.issued }
+            let now = now()
             guard error.kind != .cancelled, old.works(at: now) else { throw error }
             state.withLock { $0.renewal = old.renewal(after: now) }
             warn("the credentials for the bucket expire soon and were not renewed: \(error.message)")

@@ -54,7 +54,8 @@ package struct KeyProgram: Sendable, Equatable {
     /// Splits a command as a POSIX shell does, but expands nothing.
     private static func words(of command: String) -> [String]? {
         var words: [String] = []
-        var (word, quote): (String?, Character?) = (nil, nil)
+        var word: String? = nil
+        var quote: Character? = nil
         var rest = command[...]
         while let character = rest.popFirst() {
             switch (character, quote) {

@@ -17,7 +17,8 @@ package struct ObjectListing {
     package private(set) var continuesAfter: String?
     private let name: String
     private let limits: Limits
-    private var (pages, bytes) = (0, 0)
+    private var pages = 0
+    private var bytes = 0
 
     /// - Parameter name: what is listed, for messages.
     package init(of name: String, _ limits: Limits = Limits()) {

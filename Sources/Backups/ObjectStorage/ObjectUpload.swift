@@ -85,7 +85,10 @@ package final class ObjectUpload {
     private func sendPart() async throws(StoreError) {
         let id = try await begin()
         if parts.count == Self.partsInFlight { try await awaitPart() }
-        let (bucket, name, bytes, number) = (bucket, name, rest, tags.count + parts.count + 1)
+        let bucket = bucket
+        let name = name
+        let bytes = rest
+        let number = tags.count + parts.count + 1
         rest = []
         rest.reserveCapacity(Self.partBytes)
         parts.append(

@@ -65,7 +65,8 @@ struct XMLPart {
     var text: Substring
 
     func elements(_ name: String) -> [XMLPart] {
-        let (opening, closing) = (Array("<\(name)>".utf8), Array("</\(name)>".utf8))
+        let opening = Array("<\(name)>".utf8)
+        let closing = Array("</\(name)>".utf8)
         // A listing has megabytes, and a search by characters would take longer than its transfer.
         let bytes = Array(text.utf8)
         func find(_ tag: [UInt8], from start: Int) -> Int? {
@@ -74,7 +75,8 @@ struct XMLPart {
                 bytes[offset] == tag[0] && tag.indices.allSatisfy { bytes[offset + $0] == tag[$0] }
             }
         }
-        var (parts, offset) = ([XMLPart](), 0)
+        var parts = [XMLPart]()
+        var offset = 0
         while let start = find(opening, from: offset).map({ $0 + opening.count }), let end = find(closing, from: start)
         {
             parts.append(XMLPart(text: String(decoding: bytes[start..<end], as: UTF8.self)[...]))

@@ -118,7 +118,8 @@ final class Turns: Sendable {
                 line.turns[0].tickets += 1
                 return (Ticket(first, name, self), .again(revision))
             }
-            var (turn, answer) = (Self.turn(of: caller), Answer.first)
+            var turn = Self.turn(of: caller)
+            var answer = Answer.first
             if !line.turns.isEmpty {
                 let over = AsyncStream<Never>.makeStream()
                 let holder = AsyncStream<Holder>.makeStream(bufferingPolicy: .bufferingNewest(1))

@@ -142,7 +142,8 @@ private struct Noise: Sendable {
     init(length: Int) {
         self.length = length
         var generator = SystemRandomNumberGenerator()
-        var (bytes, state) = ([UInt8](), generator.next() | 1)
+        var bytes = [UInt8]()
+        var state = generator.next() | 1
         bytes.reserveCapacity(2 * length + 8)
         while bytes.count < 2 * length {
             state ^= state << 13

@@ -102,7 +102,8 @@ struct ProxyConnection {
         _ side: ProxySide, _ state: ProxyControl.State, _ control: ProxyControl, _ now: ContinuousClock.Instant
     ) {
         guard case .open = phase, var pipe = pipes[side] else { return }
-        let (flow, armed) = (flow(side, state), state.armed[side])
+        let flow = flow(side, state)
+        let armed = state.armed[side]
         guard let piece = pipe.piece(flow, armed, now: now) else {
             if let armed, control.claim(side, armed.serial) {
                 control.count { $0.cuts += 1 }

@@ -14,7 +14,9 @@ enum SocketHolder {
 
     /// The inode of the socket between two ports of 127.0.0.1; see sock_diag(7). Not every kernel has this interface.
     private static func lookedUpInode(of local: UInt16, _ remote: UInt16) -> UInt32? {
-        let (sockDiag, byFamily, isRequest): (Int32, UInt16, UInt16) = (4, 20, 1)
+        let sockDiag: Int32 = 4
+        let byFamily: UInt16 = 20
+        let isRequest: UInt16 = 1
         let descriptor = socket(AF_NETLINK, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), sockDiag)
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }

@@ -44,7 +44,8 @@ package final class FolderClaim: Sendable {
     /// Locks a file in the folder. The file gets its final name only once it is locked.
     package init(_ folder: TemporaryFolder) throws(SandboxError) {
         self.folder = folder
-        let (unlocked, locked) = (folder.file(Self.fileName + ".new"), folder.file(Self.fileName))
+        let unlocked = folder.file(Self.fileName + ".new")
+        let locked = folder.file(Self.fileName)
         descriptor = open(unlocked, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0, flock(descriptor, LOCK_EX | LOCK_NB) == 0, rename(unlocked, locked) == 0 else {
             throw .system("lock \(locked)", errno)

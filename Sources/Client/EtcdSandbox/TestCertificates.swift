@@ -78,7 +78,8 @@ public final class TestCertificates: Sendable {
     /// An RSA key pair for ``AuthTokens/jwt(publicKey:privateKey:ttl:)``.
     public func tokenKeys() async throws(SandboxError) -> (publicKey: String, privateKey: String) {
         let name = uniqueName("token")
-        let (publicKey, privateKey) = (folder.file("\(name).pub"), folder.file("\(name).key"))
+        let publicKey = folder.file("\(name).pub")
+        let privateKey = folder.file("\(name).key")
         try await openssl("genrsa", "-out", privateKey, "2048")
         try await openssl("rsa", "-in", privateKey, "-pubout", "-out", publicKey)
         return (publicKey, privateKey)
@@ -144,7 +145,9 @@ package struct ToolRun: Sendable {
         folder: String? = nil, within limit: Duration = .seconds(60)
     ) async throws(SandboxError) -> ToolRun {
         let files = try TemporaryFolder(prefix: "etcd-sandbox-run")
-        let (inputPath, outputPath, errorPath) = (files.file("in"), files.file("out"), files.file("err"))
+        let inputPath = files.file("in")
+        let outputPath = files.file("out")
+        let errorPath = files.file("err")
         try saveFile(inputPath, input)
         let launch = ChildLaunch(
             executable, arguments, environment: environment ?? ProcessEnvironment.current, input: inputPath,

@@ -71,7 +71,8 @@ extension EtcdV2Client {
         if let index { parameters.append(V2Parameter("waitIndex", index)) }
         let request = V2Request.key("v2 watch", .get, path, parameters)
         let fields = try await fields(of: request)
-        var (failures, start) = (V2Failures(request), UInt64(0))
+        var failures = V2Failures(request)
+        var start = UInt64(0)
         repeat {
             let endpoint = try endpoint(avoiding: failures.endpoints, request)
             do throws(EtcdError) {

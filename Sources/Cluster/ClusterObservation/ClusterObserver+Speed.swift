@@ -6,7 +6,8 @@ extension ClusterObserver {
     ///
     /// - Parameter took: how long the observation took. It had such a request, so a quick one needs no further call.
     package func slownessWarning(about view: ClusterView, observedIn took: Duration) async -> String? {
-        let (limit, timeout) = (Duration.milliseconds(500), Duration.seconds(3))
+        let limit = Duration.milliseconds(500)
+        let timeout = Duration.seconds(3)
         guard took > limit, view.hasQuorum, let member = view.leader ?? view.servingVoters.first,
             let endpoint = member.endpoint
         else { return nil }

@@ -231,7 +231,8 @@ package struct ClusterObserver: Sendable {
     private func withheld(at endpoint: EtcdEndpoint) async -> (header: ResponseHeader, status: WithheldStatus)? {
         let options = CallOptions.page(within: min(timeout, .seconds(1)))
         return await alongside({ try? await client.serverVersions(of: endpoint, options: options).server }) { version in
-            let (member, options) = (client.pinned(to: endpoint), CallOptions.timeout(timeout))
+            let member = client.pinned(to: endpoint)
+            let options = CallOptions.timeout(timeout)
             do throws(EtcdError) {
                 let list = try await member.memberList(linearizable: false, options: options)
                 return (list.header, WithheldStatus(version: await version.value()))

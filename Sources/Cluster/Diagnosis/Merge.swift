@@ -24,7 +24,8 @@ enum Witness {
 
     /// Merges this witness's findings with those of the logs. Of two about the same trouble, the stronger one remains.
     func merge(_ present: [Finding], withLogged logged: [Finding]) -> [Finding] {
-        var (present, logged) = (present, logged)
+        var present = present
+        var logged = logged
         let own = { (finding: Finding) in strength(of: finding.cause, against: .log) }
         let other = { (finding: Finding) in Witness.log.strength(of: finding.cause, against: self) }
         let isSame = { (one: Finding, two: Finding) in
@@ -63,7 +64,8 @@ extension DiagnosisRecord {
     ///
     /// - Parameter isAskedFor: whether the operator has named the logs. Others do not fail a cluster that is well now.
     package func adding(_ past: DiagnosisRecord, isAskedFor: Bool) -> DiagnosisRecord {
-        var (record, logged) = (self, past.findings)
+        var record = self
+        var logged = past.findings
         for index in logged.indices where !isAskedFor && (problems.isEmpty || logged[index].evidence?.isOver != false) {
             logged[index].severity = .note
         }

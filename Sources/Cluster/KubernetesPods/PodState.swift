@@ -34,7 +34,8 @@ package struct PodState: Sendable, Equatable {
             trouble = "is \(phase)" + Self.detail(reason)
             return
         }
-        let (waiting, end) = (status.state?["waiting"], status.state?["terminated"] ?? status.lastState?["terminated"])
+        let waiting = status.state?["waiting"]
+        let end = status.state?["terminated"] ?? status.lastState?["terminated"]
         container = status.name
         restarts = status.restartCount ?? 0
         hasEnded = end != nil

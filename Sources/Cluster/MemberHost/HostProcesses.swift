@@ -55,7 +55,8 @@ package struct HostProcess: Sendable, Hashable, CustomStringConvertible {
 
     /// Whether it has this file open, also under another path, as in a container.
     package func hasOpen(_ path: String) -> Bool {
-        var (wanted, found) = (stat(), stat())
+        var wanted = stat()
+        var found = stat()
         guard stat(path, &wanted) == 0 else { return false }
         return descriptors.contains {
             stat($0, &found) == 0 && found.st_ino == wanted.st_ino && found.st_dev == wanted.st_dev

@@ -26,7 +26,8 @@ package enum LogSources {
         let reader: LogReader
         do throws(FileProblem) {
             reader = try await BlockingThread.runCancellable { isCancelled throws(FileProblem) in
-                var (reader, seen) = (LogReader(), Set<String>())
+                var reader = LogReader()
+                var seen = Set<String>()
                 for path in try files(in: paths) where seen.insert(path == "-" ? path : absolutePath(path)).inserted {
                     try reader.read(path: path, isNamed: paths.contains(path), isCancelled: isCancelled)
                 }

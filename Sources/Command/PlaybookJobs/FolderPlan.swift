@@ -47,7 +47,8 @@ package struct FolderPlan: Sendable {
         let relative = request.source.path.dropFirst(self.request.source.path.count).drop { $0 == "/" }
         let name = relative.prefix(upTo: relative.lastIndex(of: ".") ?? relative.endIndex).replacing("/", with: "-")
         func own(_ path: String) -> String { path.replacing(Self.placeholder, with: name) }
-        var (options, file) = (options, file)
+        var options = options
+        var file = file
         for index in options.reports.indices { options.reports[index].path = own(options.reports[index].path) }
         options.events = options.events.map(own)
         if let path = file?.path { file?.path = own(path) }
@@ -102,7 +103,8 @@ package struct FolderPlan: Sendable {
         let inputs = try await InputFiles(request.inputs.paths)
         let found = try await playbooks()
         if found.allSatisfy({ $0.playbook != nil }) { try checkNames(in: found.compactMap(\.playbook), inputs) }
-        var (requests, skipped) = ([PlaybookRequest](), [PlansRecord.Skipped]())
+        var requests = [PlaybookRequest]()
+        var skipped = [PlansRecord.Skipped]()
         for (path, playbook) in found {
             var own = request
             own.source.path = path
@@ -128,7 +130,8 @@ package struct FolderPlan: Sendable {
     /// The playbooks, each nil if it is not valid. Files that others include do not count.
     private func playbooks() async throws(SessionFailure) -> [(path: String, playbook: Playbook?)] {
         let folder = try FoundPlaybooks(request.source.path)
-        var (all, included) = ([(path: String, playbook: Playbook?)](), Set<String>())
+        var all = [(path: String, playbook: Playbook?)]()
+        var included = Set<String>()
         for path in folder.own + folder.nested {
             let checker = PlaybookChecker(
                 actions: Catalog.all.declarations, allowsLiteralSecrets: request.permissions.allowsLiteralSecrets,

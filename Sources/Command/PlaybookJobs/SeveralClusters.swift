@@ -199,7 +199,8 @@ extension CommandOutput {
 private func namesOfContexts(inPath path: String) -> [String] {
     guard let range = path.firstRange(of: Fleet.placeholder) else { return [] }
     let start = path[..<range.lowerBound].lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex
-    let (before, after) = (path[start..<range.lowerBound], path[range.upperBound...].prefix { $0 != "/" })
+    let before = path[start..<range.lowerBound]
+    let after = path[range.upperBound...].prefix { $0 != "/" }
     let entries = (try? namesInFolder(start == path.startIndex ? "." : String(path[..<start]))) ?? []
     let names = Set(entries.map { String($0.dropFirst(before.count).dropLast(after.count)) })
     return names.filter { !$0.isEmpty && isRegularFile(Fleet.path(path, of: $0)) }.sorted()

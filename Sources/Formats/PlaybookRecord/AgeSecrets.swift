@@ -16,7 +16,8 @@ package enum AgeSecrets {
 
     static func ranges(in text: UnsafeRawBufferPointer) -> [Range<Int>] {
         guard let start = text.baseAddress else { return [] }
-        var (found, from): ([Range<Int>], Int) = ([], "AGE".utf8.count)
+        var found: [Range<Int>] = []
+        var from: Int = "AGE".utf8.count
         while from < text.count, let next = memchr(start + from, Int32(UInt8(ascii: "-")), text.count - from) {
             let hyphen = UnsafeRawPointer(next) - start
             var reader = KeyReader(text: text, position: hyphen - "AGE".utf8.count)

@@ -76,7 +76,8 @@ package enum SecretForms {
         [Base64.encode(bytes)]
             + (0..<3).map { offset in
                 let whole = Base64.encode([UInt8](repeating: 0, count: offset) + bytes)
-                let (first, end) = ((8 * offset + 5) / 6, 8 * (offset + bytes.count) / 6)
+                let first = (8 * offset + 5) / 6
+                let end = 8 * (offset + bytes.count) / 6
                 return String(whole.dropFirst(first).prefix(end - first))
             }
     }

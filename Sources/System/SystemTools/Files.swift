@@ -44,7 +44,8 @@ package func readWholeFile(_ path: String, mebibytes: Int) throws(FileProblem) -
     let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
     guard descriptor >= 0 else { return nil }
     defer { close(descriptor) }
-    var (bytes, buffer) = ([UInt8](), [UInt8](repeating: 0, count: 65_536))
+    var bytes = [UInt8]()
+    var buffer = [UInt8](repeating: 0, count: 65_536)
     while bytes.count <= mebibytes << 20 {
         var source = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
         guard poll(&source, 1, 100) > 0 else {

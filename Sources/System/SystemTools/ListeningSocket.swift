@@ -17,7 +17,8 @@ package struct ListeningSocket: Sendable {
         guard let table = fopen("/proc/net/\(name)", "re") else { return [] }
         defer { fclose(table) }
         let wanted = ":\(String(0x10000 + port, radix: 16, uppercase: true).dropFirst()) 00000000"
-        var (line, found) = ([CChar](repeating: 0, count: 512), [ListeningSocket]())
+        var line = [CChar](repeating: 0, count: 512)
+        var found = [ListeningSocket]()
         func text() -> String { String(decoding: line.prefix { $0 != 0 }.map { UInt8(clamping: $0) }, as: UTF8.self) }
         _ = fgets(&line, 512, table)
         // Listening sockets come first, and the others can be many.

@@ -90,7 +90,8 @@ package enum StaleTemporaryFile {
     package static func hold(_ descriptor: Int32, _ path: String) -> Bool {
         // Another process has just locked it as stale, and is about to delete it.
         if flock(descriptor, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK { return false }
-        var (opened, there) = (stat(), stat())
+        var opened = stat()
+        var there = stat()
         return fstat(descriptor, &opened) == 0 && lstat(path, &there) == 0 && opened.st_ino == there.st_ino
     }
 

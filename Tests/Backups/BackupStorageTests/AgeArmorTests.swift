@@ -30,7 +30,8 @@ struct AgeArmorTests {
         var random = SeededGenerator(seed: 1)
         for size in Array(0...50) + [65_536, 140_000] {
             let content = random.bytes(size)
-            let (before, after) = (random.pick(["", "\n \t\n"], or: ""), random.pick(["", "\n", " \r\n\n"], or: ""))
+            let before = random.pick(["", "\n \t\n"], or: "")
+            let after = random.pick(["", "\n", " \r\n\n"], or: "")
             let text = try before + Self.lines(content).joined(separator: random.once(in: 2) ? "\n" : "\r\n") + after
             #expect(try Self.decrypted(text, pieces: random.number(1...300)) == content, "\(size) bytes")
         }
@@ -60,7 +61,8 @@ struct AgeArmorTests {
         defer { folder.remove() }
         var lines = try Self.lines([1, 2, 3])
         try lines.joined(separator: "\n").write(toFile: folder.file("any-name"), atomically: true, encoding: .utf8)
-        let (places, address) = (BackupStores(environment: [:]), BackupAddress(folder.file("any-name")))
+        let places = BackupStores(environment: [:])
+        let address = BackupAddress(folder.file("any-name"))
         #expect(try await places.folder(at: BackupAddress(folder.path))?.backups == [address])
         #expect(try await places.identity(of: address).revision == 17)
         let reader = try Self.reader("\u{FEFF}\(Self.secret)\r\nAGE-PLUGIN-YUBIKEY-1QQQQ\nanything\n")
@@ -127,7 +129,8 @@ struct AgeArmorTests {
 
     private static func decrypted(_ text: String, pieces: Int) throws -> [UInt8] {
         var decryption = AgeDecryption(with: [try #require(AgeIdentity(secret))])
-        var (bytes, result): (ArraySlice<UInt8>, [UInt8]) = (Array(text.utf8)[...], [])
+        var bytes: ArraySlice<UInt8> = Array(text.utf8)[...]
+        var result: [UInt8] = []
         while !bytes.isEmpty {
             result += try decryption.add(Array(bytes.prefix(pieces)))
             bytes = bytes.dropFirst(pieces)

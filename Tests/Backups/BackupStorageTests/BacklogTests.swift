@@ -11,7 +11,8 @@ struct BacklogTests {
     @Test("Pieces come back in their order, and none can be read on the disk")
     func order() async throws {
         var random = SeededGenerator(seed: 3)
-        let (backlog, secret) = (Backlog(), Array(UUID().uuidString.utf8))
+        let backlog = Backlog()
+        let secret = Array(UUID().uuidString.utf8)
         var waiting: [[UInt8]] = []
         for number in 0..<60 {
             let piece = secret + [UInt8](repeating: UInt8(number), count: random.number(1...1_000_000))

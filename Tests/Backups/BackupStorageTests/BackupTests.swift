@@ -127,7 +127,8 @@ struct BackupTests {
         defer { folder.remove() }
         try "text".write(toFile: folder.file("notes"), atomically: true, encoding: .utf8)
         (store[folder.file("notes")], store[folder.file("a.db")]) = (Array("text".utf8), [1])
-        let (stores, top) = (BackupStores { _ in store }, BackupAddress.object(bucket: "disk", name: folder.path))
+        let stores = BackupStores { _ in store }
+        let top = BackupAddress.object(bucket: "disk", name: folder.path)
         #expect(try await stores.folder(at: top)?.gaps == [])
         store.closeFiles()
         #expect(try await stores.folder(at: top)?.gaps.map { $0.contains("notes cannot be opened") } == [true])

@@ -30,7 +30,8 @@ struct LoginTests {
 
     @Test("A playbook cannot send the token of a web identity elsewhere")
     func tokenStaysWithOperator() async throws {
-        let (setting, other) = (try LoginSetting(), try LoginSetting())
+        let setting = try LoginSetting()
+        let other = try LoginSetting()
         var choices = StoreChoices()
         choices.endpoint = other.url
         _ = try await setting.settings(Self.pod, choices)
@@ -267,7 +268,8 @@ struct LoginTests {
 
     @Test("A bucket signs with the renewed keys")
     func bucketRenews() async throws {
-        let (setting, store) = (try LoginSetting(), try BucketServer())
+        let setting = try LoginSetting()
+        let store = try BucketServer()
         let left = Mutex(3600)
         let cache = try await CredentialCache(
             loggingIn: try #require(try setting.login(Self.pod)), now: { LoginSetting.expiry - left.withLock { $0 } })

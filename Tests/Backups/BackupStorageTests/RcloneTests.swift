@@ -99,7 +99,8 @@ struct RcloneTests {
     func batches(features: String, expected: [String]) async throws {
         defer { folder.remove() }
         let stores = try stores("[ $1 != backend ] || echo '{\"Features\": {\(features)}}'")
-        let (local, remote) = (BackupAddress(folder.path), BackupAddress("rclone:nas:top"))
+        let local = BackupAddress(folder.path)
+        let remote = BackupAddress("rclone:nas:top")
         let names = (10..<30).map { "history/log/\($0).seg" }
         for name in names { try await stores.write([1], to: local.appending(name)) }
         var arrived: [String] = []

@@ -79,7 +79,8 @@ extension RealStoreTests {
     }
 
     private static func judge(_ folder: String, _ environment: [String: String]) async throws {
-        let (stores, top) = (BackupStores(environment: environment), BackupAddress(folder))
+        let stores = BackupStores(environment: environment)
+        let top = BackupAddress(folder)
         let reader = BackupReader(stores, identities: try #require(AgeIdentity.all(in: BackupTests.secret)))
         let recipients = [try #require(AgeRecipient(BackupTests.recipient))]
         var random = SeededGenerator(seed: 5)

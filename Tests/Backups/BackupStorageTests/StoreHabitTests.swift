@@ -119,7 +119,8 @@ struct StoreHabitTests {
         let rule = random.once(in: 2) ? Retention(newest: random.number(1...3)) : Retention(newest: 1, daily: 3)
         var revisions: [Int64] = [1000, Int64(random.number(100...2000))]
         // The cluster of each file, and the last one before the wipe.
-        var (files, precious): ([BackupAddress: Int], BackupAddress?) = ([:], nil)
+        var files: [BackupAddress: Int] = [:]
+        var precious: BackupAddress? = nil
         let wipe = random.number(12...20)
         for day in 10...28 {
             for twin in 0...1 where twin == 0 || random.once(in: 2) {

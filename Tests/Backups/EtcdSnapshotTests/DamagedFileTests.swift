@@ -66,7 +66,8 @@ struct DamagedFilesOnClusters {
         var torn = bytes
         for page in stride(from: 8192, to: bytes.count - 4096, by: 4096) {
             // A leaf with the changes of keys, which have 17 bytes and a "_" after the revision.
-            let (kind, count) = (bytes[page + 8], Int(bytes[page + 10]))
+            let kind = bytes[page + 8]
+            let count = Int(bytes[page + 10])
             let first = page + 16 + Int(bytes[page + 20]) + Int(bytes[page + 21]) << 8
             guard kind == 2, count > 2, bytes[page + 24] == 17, bytes[first + 8] == UInt8(ascii: "_") else { continue }
             // The second change takes the place of the first, and there is one less.
@@ -139,9 +140,10 @@ struct DamagedFilesOnClusters {
         let file = try SnapshotFile([])
         let path = file.path + ".small"
         let output = try PageFile(path: path, pageSize: 4096)
-        var (old, new, meta, root) = (
-            TreeWriter(output), TreeWriter(output), TreeWriter(output), TreeWriter(output)
-        )
+        var old = TreeWriter(output)
+        var new = TreeWriter(output)
+        var meta = TreeWriter(output)
+        var root = TreeWriter(output)
         // After a compaction, pages with older changes stay in the file.
         for revision in Int64(2)..<50 { try old.add(RevisionBytes.bytes(revision), Self.change(revision)) }
         _ = try old.finish()

@@ -133,7 +133,8 @@ extension DataFoldersOnClusters {
             return try assemble(current, cluster.members[0])
         }
         let log = try RealLog(data)
-        let (middle, copy) = (log.entries[20], URL(filePath: log.file + ".broken"))
+        let middle = log.entries[20]
+        let copy = URL(filePath: log.file + ".broken")
         var corrupt = log.bytes
         corrupt.replaceSubrange(middle..<middle + 8, with: repeatElement(0xA5, count: 8))
         try Data(corrupt).write(to: copy)
@@ -149,7 +150,8 @@ extension DataFoldersOnClusters {
     func earlierFile() async throws {
         let log = try await realLog()
         let (whole, keys) = try log.read()
-        let (cut, lost) = (log.entries[40], log.entries[30])
+        let cut = log.entries[40]
+        let lost = log.entries[30]
         try Self.nextFile(of: log, from: cut).write(
             to: URL(filePath: log.data + "/member/wal/0000000000000001-0000000000000029.wal"))
         let split = try log.read(reserved: 0) { $0.removeSubrange(cut...) }

@@ -174,7 +174,8 @@ struct DataFoldersOnClusters {
 
     /// The log gives the same items as etcd, to the byte.
     private static func expectEqualUsers(_ data: String, asIn other: String, _ release: EtcdRelease) throws {
-        let (replayed, written) = (try EtcdDatabase(path: data), try EtcdDatabase(path: other))
+        let replayed = try EtcdDatabase(path: data)
+        let written = try EtcdDatabase(path: other)
         for kind in [DatabaseBucket.Kind.auth, .authRoles, .authUsers] {
             // Up to 3.4, etcd computes the hashes of passwords when it applies the log.
             if kind == .authUsers, release.version < "3.5" { continue }

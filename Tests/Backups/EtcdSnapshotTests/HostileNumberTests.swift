@@ -75,7 +75,8 @@ struct HostileNumberTests {
     // MARK: Helpers
 
     private static func request(_ field: UInt8, _ write: (inout MessageWriter) -> Void) -> [UInt8] {
-        var (content, request) = (MessageWriter(), MessageWriter())
+        var content = MessageWriter()
+        var request = MessageWriter()
         write(&content)
         request.add(field, content.bytes)
         return request.bytes

@@ -73,7 +73,8 @@ struct RestoredFilesOnClusters {
     @Test("The log can be in a folder of its own, and only the owner can read the files")
     func folders() async throws {
         let file = try await Self.snapshot()
-        let (data, wal) = (folder.file("new/data"), folder.file("wal"))
+        let data = folder.file("new/data")
+        let wal = folder.file("wal")
         try FileManager.default.createDirectory(atPath: wal, withIntermediateDirectories: true)
         try file.database.restore(one, to: [RestoredFolder(member: "m1", data: data, wal: wal)])
         #expect(names(wal) == ["0000000000000000-0000000000000000.wal"])

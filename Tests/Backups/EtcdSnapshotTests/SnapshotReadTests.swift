@@ -259,7 +259,8 @@ struct BackupIdentityTests {
         for index in 0..<number { clusters.add(Self.backup("a\(index)", [1, 2, 3], Int64(index))) }
         #expect(clusters.moves == 0)
         // Each member was replaced, and the backups in between come last.
-        let (old, between) = (0..<UInt64(number), 1..<UInt64(number))
+        let old = 0..<UInt64(number)
+        let between = 1..<UInt64(number)
         for index in old { clusters.add(Self.backup("b\(index)", [10 + index], 1)) }
         for index in between { clusters.add(Self.backup("c\(index)", [9 + index, 10 + index], 1)) }
         #expect(clusters.groups.map(\.count) == [number, 2 * number - 1])

@@ -58,7 +58,8 @@ extension OnClusters {
             configuration.wireFormat = TestWireFormat.current
             configuration.dialTimeout = .manyHours
             try await withEtcdClient(configuration) { server in
-                let (network, lease) = (SlowNetwork(to: server), try await server.leaseGrant(ttl: 3600).id)
+                let network = SlowNetwork(to: server)
+                let lease = try await server.leaseGrant(ttl: 3600).id
                 try await withEtcdClient(configuration, over: network) { client in
                     try await client.withSession(lease: lease) {
                         try await body(EtcdMutex($0, name: name), network, server)

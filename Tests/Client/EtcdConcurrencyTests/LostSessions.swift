@@ -85,7 +85,8 @@ extension OnClusters.Locks {
     func actors() async throws {
         try await OnClusters.withClient(of: .v35) { client in
             try await client.withSession { session in
-                let (mutex, biller) = (EtcdMutex(session, name: OnClusters.uniqueName()), Biller())
+                let mutex = EtcdMutex(session, name: OnClusters.uniqueName())
+                let biller = Biller()
                 let bills = [try await biller.bill(mutex), try await biller.bill(mutex)]
                 #expect(bills == [1, 2])
             }

@@ -99,9 +99,8 @@ extension OnClusters {
         @Test("A release that fails is made up for", arguments: ["unlock", "withLock", "resign"])
         func failedRelease(call: String) async throws {
             try await Outage.with { outage in
-                let (mutex, election) = (
-                    EtcdMutex(outage.troubled, name: name), EtcdElection(outage.troubled, name: name)
-                )
+                let mutex = EtcdMutex(outage.troubled, name: name)
+                let election = EtcdElection(outage.troubled, name: name)
                 switch call {
                 case "unlock":
                     let lock = try await mutex.lock()
@@ -141,7 +140,9 @@ extension OnClusters {
         func lostWithoutServer() async throws {
             try await Outage.with(ttl: 3, failsFast: false) { outage in
                 let session = outage.troubled
-                let (other, own, again) = (name + "-other", name + "-own", name + "-again")
+                let other = name + "-other"
+                let own = name + "-own"
+                let again = name + "-again"
                 let held = try await EtcdMutex(outage.direct, name: other).lock()
                 // On a very slow machine, the session can be lost before the outage. The results are the same.
                 let holder = try? await EtcdMutex(session, name: own).lock()

@@ -90,9 +90,8 @@ extension OnClusters {
         @Test("A task's lock and a session's lock of one name exclude each other")
         func mixed() async throws {
             try await withSession { session in
-                let (ofTask, ofSession) = (
-                    EtcdMutex(session, name: name), EtcdMutex(session, name: name, owner: .session)
-                )
+                let ofTask = EtcdMutex(session, name: name)
+                let ofSession = EtcdMutex(session, name: name, owner: .session)
                 for (first, second) in [(ofTask, ofSession), (ofSession, ofTask)] {
                     let held = try await first.lock()
                     #expect(try await Self.inChild { try await second.tryLock() } == nil)
@@ -104,7 +103,8 @@ extension OnClusters {
         @Test("Without the option, the holder's tasks get its lock inside of withLock and whileAlive")
         func insideOfBodies() async throws {
             try await withSession { session in
-                let (mutex, election) = (EtcdMutex(session, name: name), EtcdElection(session, name: name + "-leader"))
+                let mutex = EtcdMutex(session, name: name)
+                let election = EtcdElection(session, name: name + "-leader")
                 try await mutex.withLock { held in
                     let locks = [
                         try await Self.inChild { try await mutex.lock() }, try await mutex.lock(),

@@ -32,10 +32,12 @@ extension OnClusters.Outages {
         "Random cancellations and outages let one holder in at a time, and leave no key behind",
         arguments: Repetitions.first(2, of: 1...20 as ClosedRange<UInt64>))
     func random(seed: UInt64) async throws {
-        let (top, tasksPerRound) = (OnClusters.uniqueName(), 6)
+        let top = OnClusters.uniqueName()
+        let tasksPerRound = 6
         try await OnClusters.Outage.with { outage in
             var random = SeededGenerator(seed: seed)
-            var (rooms, all) = ([Room](), [Task<Void, Never>]())
+            var rooms = [Room]()
+            var all = [Task<Void, Never>]()
             for round in 0..<12 {
                 let visit = Visit(outage, "\(top)/\(round)", random.once(in: 4) ? .session : .task)
                 func startHalf() -> [Task<Void, Never>] {

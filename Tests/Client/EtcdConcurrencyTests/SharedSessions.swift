@@ -53,7 +53,8 @@ extension OnClusters {
         private func work(_ session: EtcdSession, _ generator: SeededGenerator) async throws {
             struct Planned: Error {}
             var random = generator
-            let (mutex, election) = (EtcdMutex(session, name: name), EtcdElection(session, name: name))
+            let mutex = EtcdMutex(session, name: name)
+            let election = EtcdElection(session, name: name)
             @Sendable func visit(_ revision: Int64, _ inside: () async throws -> Void = {}) async throws {
                 try await session.client.put(name + "-log", "in \(revision)")
                 try await inside()
@@ -131,7 +132,8 @@ extension OnClusters {
         @Test("A task that outlives the body that started it keeps the lock")
         func outliving() async throws {
             try await withSession { _, mutex in
-                let (entered, mayEnd) = (AsyncStream<Never>.makeStream(), AsyncStream<Never>.makeStream())
+                let entered = AsyncStream<Never>.makeStream()
+                let mayEnd = AsyncStream<Never>.makeStream()
                 let task = try await mutex.withLock { _ in
                     let task = Task {
                         try await mutex.withLock { _ in

@@ -20,7 +20,8 @@ extension OnClusters {
                 try await withThrowingTaskGroup(of: Void.self) { group in
                     for number in 0..<10 {
                         group.addTask {
-                            let (from, to) = (accounts[number % 5], accounts[(number * 3 + 1) % 5])
+                            let from = accounts[number % 5]
+                            let to = accounts[(number * 3 + 1) % 5]
                             try await client.stm(isolation: isolation) { stm in
                                 guard from != to else { return }
                                 let amount = (Int(try await stm.get(from) ?? "") ?? 0) / 2
@@ -74,7 +75,9 @@ extension OnClusters {
             arguments: STM.Isolation.allCases)
         func snapshot(isolation: STM.Isolation) async throws {
             let name = OnClusters.uniqueName()
-            let (first, second, written) = (name + "/a", name + "/b", name + "/c")
+            let first = name + "/a"
+            let second = name + "/b"
+            let written = name + "/c"
             try await OnClusters.withClient(of: .lane) { client in
                 for key in [first, second, written] { try await client.put(PutRequest(key: key, value: "old")) }
                 var seen: [[String?]] = []

@@ -22,7 +22,8 @@ extension OnClusters {
         @Test(
             "LEASING94: A key is read from memory, and its own writes are seen at once", .overBothWireFormats)
         func own() async throws {
-            let (marks, key) = (OnClusters.uniquePrefix(), OnClusters.uniquePrefix())
+            let marks = OnClusters.uniquePrefix()
+            let key = OnClusters.uniquePrefix()
             try await OnClusters.withClient(of: .lane) { client in
                 try await client.withLeasing(prefix: marks) { keys in
                     #expect(try await Self.value(keys, key) == nil)
@@ -51,7 +52,8 @@ extension OnClusters {
             "LEASING95: Another client's write, deletion or transaction gets the key back first, and is read from then on",
             .overBothWireFormats)
         func asked() async throws {
-            let (marks, key) = (OnClusters.uniquePrefix(), OnClusters.uniquePrefix())
+            let marks = OnClusters.uniquePrefix()
+            let key = OnClusters.uniquePrefix()
             try await OnClusters.withClient(of: .lane) { client in
                 try await client.withLeasing(prefix: marks) { first in
                     try await OnClusters.withClient(of: .lane) { other in
@@ -87,7 +89,8 @@ extension OnClusters {
         @Test(
             "Writers of several clients and readers from memory agree on every counter", .overBothWireFormats)
         func contention() async throws {
-            let (marks, key) = (OnClusters.uniquePrefix(), OnClusters.uniquePrefix())
+            let marks = OnClusters.uniquePrefix()
+            let key = OnClusters.uniquePrefix()
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for _ in 0..<3 {
                     group.addTask {
@@ -124,7 +127,8 @@ extension OnClusters {
             "A session that is lost takes its keys with it, and another one takes over"
         )
         func lost() async throws {
-            let (marks, key) = (OnClusters.uniquePrefix(), OnClusters.uniquePrefix())
+            let marks = OnClusters.uniquePrefix()
+            let key = OnClusters.uniquePrefix()
             try await OnClusters.withClient(of: .lane) { client in
                 try await client.withLeasing(prefix: marks) { keys in
                     try await Self.takeOver(keys, key)
@@ -143,7 +147,8 @@ extension OnClusters {
 
         @Test("Who is cut off answers nothing from memory once others may write")
         func cutOff() async throws {
-            let (marks, key) = (OnClusters.uniquePrefix(), OnClusters.uniquePrefix())
+            let marks = OnClusters.uniquePrefix()
+            let key = OnClusters.uniquePrefix()
             let proxy = try FaultProxy(to: try TestCluster.of(.lane).endpoints[0])
             defer { proxy.stop() }
             var configuration = EtcdConfiguration(endpoints: [proxy.url])
@@ -167,7 +172,8 @@ extension OnClusters {
         @Test(
             "A key that ends with a lease is read from the server, so that its end is seen")
         func leased() async throws {
-            let (marks, key) = (OnClusters.uniquePrefix(), OnClusters.uniquePrefix())
+            let marks = OnClusters.uniquePrefix()
+            let key = OnClusters.uniquePrefix()
             try await OnClusters.withClient(of: .lane) { client in
                 try await client.withLeasing(prefix: marks) { keys in
                     try await Self.takeOver(keys, key)

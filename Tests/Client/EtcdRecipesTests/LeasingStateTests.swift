@@ -91,7 +91,8 @@ struct LeasingStateTests {
         state.end(first, held: Self.answer(11, "b"))
         #expect(Self.cached(state) == "b")
 
-        let (second, third) = (try Self.write(&state), try Self.write(&state))
+        let second = try Self.write(&state)
+        let third = try Self.write(&state)
         #expect(third.held == nil, "which of two comes last is not known")
         state.end(third, held: Self.answer(13, "d"))
         #expect(Self.cached(state) == nil)

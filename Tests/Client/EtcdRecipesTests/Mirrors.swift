@@ -10,7 +10,8 @@ extension OnClusters {
         @Test(
             "MIRROR93: All keys at one revision, then every change with no gap, under another prefix")
         func mirrors() async throws {
-            let (from, to) = (OnClusters.uniquePrefix(), OnClusters.uniquePrefix())
+            let from = OnClusters.uniquePrefix()
+            let to = OnClusters.uniquePrefix()
             try await OnClusters.withClient(of: .lane) { root in
                 for start in stride(from: 0, to: 2000, by: 100) {
                     let puts = (start..<start + 100).map { number in

@@ -52,7 +52,8 @@ extension OnClusters {
             let reader = try EtcdClient(configuration)
             defer { reader.close() }
             try await OnClusters.withClient(of: .lane) { client in
-                let (name, address) = (OnClusters.uniquePrefix() + "foo", NamingEndpoint(address: "h1:1"))
+                let name = OnClusters.uniquePrefix() + "foo"
+                let address = NamingEndpoint(address: "h1:1")
                 let manager = EndpointManager(client, target: name)
                 try await manager.update([.add(name: "a", address), .add(name: "b", address)])
                 try await EndpointManager(reader, target: name).watch { changes in
@@ -77,7 +78,8 @@ extension OnClusters {
                 let name = OnClusters.uniquePrefix() + "foo"
                 let manager = EndpointManager(client, target: name)
                 let other = EndpointManager(client, target: name + "_other")
-                let (first, second) = (NamingEndpoint(address: "h1:1"), NamingEndpoint(address: "h2:2"))
+                let first = NamingEndpoint(address: "h1:1")
+                let second = NamingEndpoint(address: "h2:2")
                 try await other.update([.add(name: "x", first)])
                 try await manager.update([.add(name: "a", first)])
                 try await client.put(PutRequest(key: name + "/garbage", value: "no address"))

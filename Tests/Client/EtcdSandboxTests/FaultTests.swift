@@ -11,7 +11,9 @@ extension SandboxTests {
         func killAndRestart(etcd: EtcdBinary) async throws {
             try await withEtcdCluster(ClusterOptions(etcd: etcd, unsafeNoFsync: true)) { cluster in
                 let leader = try await cluster.leader()
-                let (id, pid, url) = (try await leader.id(), leader.pid, leader.clientURL)
+                let id = try await leader.id()
+                let pid = leader.pid
+                let url = leader.clientURL
                 await leader.kill()
                 #expect(!leader.isRunning)
                 #expect(leader.exitStatus == .signalled(9))

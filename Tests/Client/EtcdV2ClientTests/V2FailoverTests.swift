@@ -23,7 +23,8 @@ struct V2FailoverTests {
 
     @Test("A read goes to the next endpoint, and later ones stay there")
     func reads() async throws {
-        let (closed, broken) = (try ClosedPort(), try Self.server("503 Service Unavailable"))
+        let closed = try ClosedPort()
+        let broken = try Self.server("503 Service Unavailable")
         let good = try Self.server("200 OK", Self.node, headers: "X-Etcd-Index: 9\r\n")
         let printed = Mutex<[String]>([])
         let options = V2ClientOptions(printRequest: { command in printed.withLock { $0.append("\(command)") } })
@@ -40,7 +41,8 @@ struct V2FailoverTests {
 
     @Test("If every endpoint fails, the error has the error of each")
     func all() async throws {
-        let (closed, broken) = (try ClosedPort(), try Self.server("500 Internal Server Error"))
+        let closed = try ClosedPort()
+        let broken = try Self.server("500 Internal Server Error")
         let client = try EtcdV2Client(url: closed.url, Self.url(broken))
         defer { client.close() }
         do {

@@ -219,7 +219,8 @@ struct DiagnosisRuleTests {
 
     @Test("What was not measured is not excluded")
     func gaps() {
-        var (diagnosis, period) = (LiveDiagnosis(), Self.calm)
+        var diagnosis = LiveDiagnosis()
+        var period = Self.calm
         diagnosis.add(period)
         #expect(diagnosis.result.excluded == PeriodRules.causes && diagnosis.result.unchecked == [])
         period.members[1].last = nil
@@ -230,7 +231,8 @@ struct DiagnosisRuleTests {
 
     @Test("Growth of a small database is a problem if it lasts for three periods")
     func lastingGrowth() {
-        var (diagnosis, period) = (LiveDiagnosis(), Self.calm)
+        var diagnosis = LiveDiagnosis()
+        var period = Self.calm
         period.members[0].last?[.dbSize] = 4e6
         for expected in [[], [], [Cause.quota]] {
             diagnosis.add(period)
@@ -240,7 +242,8 @@ struct DiagnosisRuleTests {
 
     @Test("A stall before the observation is a note, and is not excluded")
     func pastStall() {
-        var (diagnosis, period) = (LiveDiagnosis(), Self.calm)
+        var diagnosis = LiveDiagnosis()
+        var period = Self.calm
         var before = Self.syncs(99, taking: 2)
         before.count += 1
         var after = Self.syncs(115, taking: 2)
@@ -261,7 +264,8 @@ struct DiagnosisRuleTests {
 
     @Test("Nothing is excluded for a member that was not measured, or beside trouble without a cause")
     func unmeasured() {
-        var (down, slow) = (Self.calm, Self.calm)
+        var down = Self.calm
+        var slow = Self.calm
         down.members[2] = .init(MemberView(id: 3, name: "m3"))
         slow.writes = Self.probes(0.7)
         for period in [down, slow] {

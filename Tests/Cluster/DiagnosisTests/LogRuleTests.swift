@@ -136,8 +136,11 @@ struct LogRuleTests {
 
     @Test("The member that all failing pairs share is blamed")
     func peers() {
-        let (timeout, unknown) = ("dial tcp 10.0.0.3:2380: i/o timeout", "dial tcp: lookup m3: no such host")
-        let (one, two, three) = (Log(1), Log(2), Log(3))
+        let timeout = "dial tcp 10.0.0.3:2380: i/o timeout"
+        let unknown = "dial tcp: lookup m3: no such host"
+        let one = Log(1)
+        let two = Log(2)
+        let three = Log(3)
         #expect(
             Self.found(
                 one.missing(3, error: timeout), two.missing(3, error: timeout), three.missing(1, 2, error: timeout))
@@ -172,7 +175,9 @@ struct LogRuleTests {
         arguments: ["after 2026-12-23", "before 2026-12-25"])
     func certificates(date: String) {
         let expired = "x509: certificate has expired or is not yet valid: current time 2026-12-24 is \(date)"
-        let (one, two, three) = (Log(1), Log(2), Log(3))
+        let one = Log(1)
+        let two = Log(2)
+        let three = Log(3)
         #expect(Self.found(one.missing(3, error: expired), two.missing(3, error: expired)) == ["peer-certificate m3"])
         #expect(Self.found(three.missing(1, 2, error: "remote error: tls: bad certificate")) == ["peer-certificate m3"])
         #expect(Self.found(one, two, three.missing(1, 2, error: expired)) == ["clock-drift m3"])

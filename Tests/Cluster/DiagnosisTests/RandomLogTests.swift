@@ -75,8 +75,10 @@ struct RandomLogTests {
     @Test("Each form gives the planted stalls with their member, times and count, and no value", arguments: 0..<60)
     func forms(seed: UInt64) throws {
         var dice = SeededGenerator(seed: seed)
-        let (prefix, format) = (Prefix.allCases[Int(seed % 8)], Format.allCases[Int(seed % 3)])
-        let (hours, culprit) = (Int.random(in: -11...12, using: &dice), Int.random(in: 0..<3, using: &dice))
+        let prefix = Prefix.allCases[Int(seed % 8)]
+        let format = Format.allCases[Int(seed % 3)]
+        let hours = Int.random(in: -11...12, using: &dice)
+        let culprit = Int.random(in: 0..<3, using: &dice)
         let stalls = (0..<Int.random(in: 0...6, using: &dice)).map { _ in
             (end: Double(Int.random(in: 100...20_000, using: &dice)), took: Double(Int.random(in: 2...9, using: &dice)))
         }
@@ -86,7 +88,8 @@ struct RandomLogTests {
                 fields: [("name", "m\(member)"), ("local-member-id", Self.ids[member])], text: "name = m\(member)")
         }
         for stall in stalls {
-            let (time, took) = (Self.night + stall.end, "\(stall.took)s")
+            let time = Self.night + stall.end
+            let took = "\(stall.took)s"
             entries.append(
                 Entry(
                     time: time, member: culprit, message: "slow fdatasync", fields: [("took", took)],
@@ -108,7 +111,8 @@ struct RandomLogTests {
 
         // Members share a file only if the prefix tells them apart.
         let isShared = ![.none, .runtime, .docker].contains(prefix) && Bool.random(using: &dice)
-        var (reader, others) = (LogReader(now: Timestamp(milliseconds: 1_798_400_000_000)), 0)
+        var reader = LogReader(now: Timestamp(milliseconds: 1_798_400_000_000))
+        var others = 0
         for members in isShared ? [[0, 1, 2]] : [[0], [1], [2]].shuffled(using: &dice) {
             var lines = ["of a line that was cut\",\"took\":\"9s\"}"]
             for entry in entries where members.contains(entry.member) {

@@ -57,10 +57,12 @@ struct RealLogTests {
 
     @Test("A compressed file that is cut off is read up to there, and says so")
     func cutOff() throws {
-        let (folder, bytes) = (try TemporaryFolder(prefix: "logs"), try readBytes(Self.path("slow-machines")))
+        let folder = try TemporaryFolder(prefix: "logs")
+        let bytes = try readBytes(Self.path("slow-machines"))
         try writeFile(folder.file("cut.gz"), Array(bytes.prefix(bytes.count / 2)))
         try writeFile(folder.file("twice.gz"), bytes + bytes)
-        let (cut, twice) = (try Self.read(folder.file("cut.gz")), try Self.read(folder.file("twice.gz")))
+        let cut = try Self.read(folder.file("cut.gz"))
+        let twice = try Self.read(folder.file("twice.gz"))
         #expect(cut.logs?.first?.problem != nil && cut.problems.first?.members == ["m1"])
         let whole = try Self.read(Self.path("slow-machines"))
         #expect(twice.logs?.first?.problem == nil && twice.findings == whole.findings)

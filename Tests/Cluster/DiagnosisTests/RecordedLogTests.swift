@@ -101,7 +101,8 @@ struct RecordedLogTests {
                     lines = lines.dropFirst(count)
                 }
             }
-            let (found, expected) = (causes(pieces.shuffled(using: &dice)), causes(plain))
+            let found = causes(pieces.shuffled(using: &dice))
+            let expected = causes(plain)
             #expect(found == expected, "\(name), form \(form)")
         }
     }
@@ -126,7 +127,8 @@ struct RecordedLogTests {
             clock = own.map { max($0, clock) } ?? clock + 1
             let others = Self.strangers.filter { _ in Int.random(in: 0..<40, using: &dice) == 0 }
             return try ([("etcd", line)] + others).map { program, text in
-                let (time, id) = (Timestamp(milliseconds: clock), program.count)
+                let time = Timestamp(milliseconds: clock)
+                let id = program.count
                 let syslog = "\(time) \(host) \(program)[\(id)]: \(text)"
                 let fields: [String: String]
                 switch form {

@@ -102,7 +102,8 @@ struct LocalMemberTests {
 
     @Test("Each cause gives its finding")
     func causes() throws {
-        let (own, other) = (LogOwner(member: 3, cluster: 9), HostProcess(id: 7, name: "other"))
+        let own = LogOwner(member: 3, cluster: 9)
+        let other = HostProcess(id: 7, name: "other")
         let existing = "--initial-cluster-state existing"
         let cases: [(Finding?, Cause?)] = [
             (try Self.finding(log: own) { $0.process = other }, .memberDown),

@@ -23,7 +23,8 @@ import YAMLSyntax
         "A context's forward also serves the same pods when `resume` names them, but no other pods",
         arguments: ["prod/shop/etcd": true, "shop/etcd": true, "prod/shop/other": false, "mail/etcd": false])
     func inherited(pods: String, isKept: Bool) {
-        var (context, flags) = (ConnectionSettings(), ConnectionSettings())
+        var context = ConnectionSettings()
+        var flags = ConnectionSettings()
         context.statefulSet = StatefulSetName("shop/etcd")
         context.forward = ["oc", "{local}"]
         flags.statefulSet = StatefulSetName(pods)

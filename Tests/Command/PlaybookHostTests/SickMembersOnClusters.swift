@@ -119,7 +119,8 @@ struct SickMembersOnClusters {
         _ client: EtcdClient, _ judge: EtcdClient, _ random: inout SeededGenerator, _ label: String,
         fault: () async throws -> Void
     ) async throws -> [String] {
-        let (book, keys) = (Book(), (10..<22).map { "/k/\($0)" })
+        let book = Book()
+        let keys = (10..<22).map { "/k/\($0)" }
         try await withThrowingTaskGroup(of: Void.self) { group in
             defer { group.cancelAll() }
             group.addTask { await book.watch(client) }

@@ -46,7 +46,8 @@ import Testing
 
     @Test("A command that could reach another cluster gives way to the help, without the words that introduce it")
     func withheld() {
-        var (style, failure) = (style("resume last"), FailureRecord(kind: "unreachable", message: "m", help: "log in"))
+        var style = style("resume last")
+        var failure = FailureRecord(kind: "unreachable", message: "m", help: "log in")
         style.invocation.connection = nil
         failure.remedy = Remedy(help: "run the command below", command: ["health"])
         #expect(

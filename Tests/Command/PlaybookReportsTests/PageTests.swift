@@ -55,7 +55,8 @@ import Testing
     func html() {
         let hostile = "<script>alert(1)</script>\" onload='x' &amp; \u{202E}\u{1B}[31m"
         for (page, calm) in zip(Self.pages(hostile), Self.pages("calm")) {
-            let (page, calm) = (page.html, calm.html)
+            let page = page.html
+            let calm = calm.html
             #expect(page.contains("&lt;script&gt;") && !page.contains("<script"))
             #expect(!page.contains("\u{202E}") && !page.contains("\u{1B}"))
             #expect(page.count { $0 == "<" } == calm.count { $0 == "<" }, "\(page)")

@@ -54,7 +54,8 @@ struct WrittenKeyFileTests {
         }
         for header in ["key\(separator)value", "Key\(separator)VALUE", nil] {
             let text = ([header].compactMap(\.self) + rows).map { $0 + end }.joined()
-            let (plain, mark): ([UInt8], [UInt8]) = (Array(text.utf8), [0xEF, 0xBB, 0xBF])
+            let plain: [UInt8] = Array(text.utf8)
+            let mark: [UInt8] = [0xEF, 0xBB, 0xBF]
             let wide: [UInt8] = [0xFF, 0xFE] + text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
             for bytes in [plain, mark + plain, plain.dropLast(end.utf8.count), wide] {
                 #expect(try Self.read(bytes, "keys.csv") == Self.pairs)

@@ -13,7 +13,8 @@ extension ContinuousBackupTests {
     func randomPlaces(seed: UInt64) async throws {
         var random = SeededGenerator(seed: seed)
         let history = try await ModelHistory(revisions: 60, &random)
-        var (restored, refused) = (0, 0)
+        var restored = 0
+        var refused = 0
         for round in 0..<40 {
             let store = try ModelPlace(history, isHarmed: round % 4 == 3, &random)
             for revision in (0..<6).map({ _ in Int64(random.number(1...history.states.count - 1)) }) {

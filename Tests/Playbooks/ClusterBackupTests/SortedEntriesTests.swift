@@ -7,7 +7,8 @@ struct SortedEntriesTests {
     @Test("They are those of a dictionary, also across several runs and after removals", arguments: UInt64(1)...3)
     func model(seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
-        var (entries, model) = (try SortedEntries(), [[UInt8]: [UInt8]]())
+        var entries = try SortedEntries()
+        var model = [[UInt8]: [UInt8]]()
         for _ in 0..<2 {
             for number in 0..<6_000 {
                 let key = (0..<Int.random(in: 1...6, using: &random)).map { _ in
@@ -18,7 +19,8 @@ struct SortedEntriesTests {
                 try key.withUnsafeBytes { try entries.add($0, content) }
                 model[key] = content.isEmpty ? nil : content
             }
-            var (told, read) = ([[UInt8]](), [[[UInt8]]]())
+            var told = [[UInt8]]()
+            var read = [[[UInt8]]]()
             try entries.finish { key, _ in told.append(Array(key)) }
             for page in 0..<entries.pageCount { try entries.page(page).visit { read.append([Array($0), Array($1)]) } }
             let expected = model.sorted { $0.key.lexicographicallyPrecedes($1.key) }

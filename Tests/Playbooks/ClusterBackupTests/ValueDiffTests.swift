@@ -48,7 +48,8 @@ struct ValueDiffTests {
             lines(Array(#"{"a":1,"b":[{"c":2}]}"#.utf8), Array(#"{"b":[{"c":"2"}],"a":1}"#.utf8)) == [
                 "- b.0.c: 2", #"+ b.0.c: "2""#,
             ])
-        let (text, bytes) = (Array(String(repeating: "a\n", count: 5000).utf8), [UInt8](repeating: 0xFF, count: 900))
+        let text = Array(String(repeating: "a\n", count: 5000).utf8)
+        let bytes = [UInt8](repeating: 0xFF, count: 900)
         #expect(lines(text + [0x31], text + [0x32]) == ["  a", "  a", "- 1", "+ 2"])
         #expect(lines(bytes + [0x31], bytes + [0x32]) == ["- from byte 900 of 901: 1", "+ from byte 900 of 901: 2"])
     }

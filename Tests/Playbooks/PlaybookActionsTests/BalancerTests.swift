@@ -16,7 +16,8 @@ struct BalancersOnClusters {
         // Nothing listens there, so the balancer is the only way to the members.
         options.extraArguments += ["--advertise-client-urls=http://127.0.0.1:1"]
         try await withEtcdCluster(options) { cluster in
-            let (leader, follower) = (try await cluster.leader(), try await cluster.followers()[0])
+            let leader = try await cluster.leader()
+            let follower = try await cluster.followers()[0]
             // The worst turns of a balancer: gRPC reaches a follower, and each request for a page the leader.
             let balancer = try RawServer { connection in
                 guard let first = connection.read(exactly: 3) else { return }
@@ -44,7 +45,8 @@ struct BalancersOnClusters {
                 // Nothing listens there.
                 try await member.restart(extraArguments: ["--advertise-client-urls=http://127.0.0.1:\(index + 1)"])
             }
-            let (leader, down) = (try await cluster.leader(), try await cluster.followers()[0])
+            let leader = try await cluster.leader()
+            let down = try await cluster.followers()[0]
             try await withEtcdClient(EtcdConfiguration(endpoints: [leader.clientURL])) { client in
                 let session = PlaybookSession(client: client, catalog: .all)
                 let health = try await session.run("- action: check-health")

@@ -260,7 +260,8 @@ private final class DefragmentationWindow: EtcdInterceptor {
     }
 
     func begin(_ attempt: inout EtcdAttempt) -> (any EtcdAttemptObserver)? {
-        let (method, endpoint) = (attempt.method, attempt.endpoint)
+        let method = attempt.method
+        let endpoint = attempt.endpoint
         times.withLock { times in
             if method == "Defragment" { times.defragmented = endpoint }
             if method == "Status", times.defragmented == endpoint, times.nextRequest == nil { times.nextRequest = .now }

@@ -152,7 +152,8 @@ import YAMLSyntax
     func withinAlways(_ course: Case) throws {
         var playbook = Self.playbook
         let steps = Self.steps(7)
-        var (outer, inner) = (steps[1], steps[3])
+        var outer = steps[1]
+        var inner = steps[3]
         outer.action = PlaybookStep.groupAction
         inner.action = PlaybookStep.groupAction
         inner.group = StepGroup(steps: [steps[4]], rescue: [steps[5]], always: [steps[6]])

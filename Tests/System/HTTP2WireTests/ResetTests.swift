@@ -12,9 +12,10 @@ extension WireTests {
             case beforeHead, afterHead, amidBody
         }
 
-        private static let (noError, refusedStream, cancel, enhanceYourCalm): (UInt8, UInt8, UInt8, UInt8) = (
-            0, 7, 8, 11
-        )
+        private static let noError: UInt8 = 0
+        private static let refusedStream: UInt8 = 7
+        private static let cancel: UInt8 = 8
+        private static let enhanceYourCalm: UInt8 = 11
 
         @Test("A stream is reset: only REFUSED_STREAM says that nothing was done", arguments: Moment.allCases)
         func codes(moment: Moment) async throws {

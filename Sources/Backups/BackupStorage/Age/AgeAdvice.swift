@@ -56,7 +56,8 @@ package enum ForeignKey: Sendable, Equatable {
 
     /// How to decrypt a backup; it may contain secrets, so only its owner may read the result.
     func advice(decrypting backup: BackupAddress?, with keyFile: String = "KEY_FILE") -> String {
-        var (start, file) = ("decrypt", "BACKUP")
+        var start = "decrypt"
+        var file = "BACKUP"
         if case .file(let path)? = backup { file = CommandWords.quoted(path) }
         if case .object? = backup { start = "download and decrypt" }
         let key = self == .passphrase ? "" : " -i \(CommandWords.quoted(keyFile))"

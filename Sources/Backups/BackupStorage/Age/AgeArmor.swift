@@ -23,7 +23,8 @@ struct AgeArmor {
 
     /// The encrypted bytes in this text, as far as its lines are complete.
     mutating func add(_ text: [UInt8]) throws(AgeProblem) -> [UInt8] {
-        var (bytes, rest): ([UInt8], ArraySlice<UInt8>) = ([], text[...])
+        var bytes: [UInt8] = []
+        var rest: ArraySlice<UInt8> = text[...]
         bytes.reserveCapacity(text.count)
         while let end = rest.firstIndex(of: UInt8(ascii: "\n")) {
             line += rest[..<end]

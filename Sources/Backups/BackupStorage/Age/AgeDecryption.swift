@@ -40,7 +40,8 @@ package struct AgeDecryption {
         }
         rest += try armor?.add(bytes) ?? bytes
         guard try begin() else { return [] }
-        var (output, start): ([UInt8], Int) = ([], 0)
+        var output: [UInt8] = []
+        var start: Int = 0
         while rest.count - start > Self.sealedBytes {
             guard let piece = pieces?.open(rest[start..<(start + Self.sealedBytes)], isLast: false) else {
                 throw .damaged
@@ -107,7 +108,9 @@ package struct AgeHeader {
     package init?(_ start: [UInt8]) throws(AgeProblem) {
         let first = Array("\(AgeEncryption.version)\n".utf8)
         guard start.starts(with: first.prefix(start.count)) else { throw .notEncrypted }
-        var (offset, body, words): (Int, String, [Substring]?) = (first.count, "", nil)
+        var offset: Int = first.count
+        var body: String = ""
+        var words: [Substring]? = nil
         while true {
             guard offset < start.count, let end = start[offset...].firstIndex(of: 10) else {
                 guard start.count < Self.longest else { throw .damaged }
@@ -178,7 +181,8 @@ extension [UInt8] {
     /// Adds the bytes that these digits stand for; false if ``unpaddedBase64`` never gives them.
     mutating func append(unpaddedBase64 digits: ArraySlice<UInt8>) -> Bool {
         let values = base64Values
-        var (bits, count) = (0, 0)
+        var bits = 0
+        var count = 0
         for digit in digits {
             let value = values[Int(digit)]
             guard value >= 0 else { return false }

@@ -51,7 +51,9 @@ enum Bech32 {
         guard values.count > 6, !values.contains(nil) else { return nil }
         let numbers = values.compactMap(\.self)
         guard checksum(prefix, numbers) == 1 else { return nil }
-        var (bytes, bits, count): ([UInt8], Int, Int) = ([], 0, 0)
+        var bytes: [UInt8] = []
+        var bits: Int = 0
+        var count: Int = 0
         for number in numbers.dropLast(6) {
             bits = (bits << 5 | number) & 0xFFF
             count += 5

@@ -76,7 +76,8 @@ package struct History: Sendable {
     package var spans: [Span] {
         var spans: [Span] = []
         for snapshot in snapshots where snapshot.revision > spans.last?.revisions.upperBound ?? -1 {
-            var (last, time) = (snapshot.revision, snapshot.time)
+            var last = snapshot.revision
+            var time = snapshot.time
             for segment in following(snapshot.revision) where segment.last >= last {
                 time = segment.last > snapshot.revision ? segment.time : max(time, segment.time)
                 last = segment.last
@@ -119,7 +120,9 @@ package struct History: Sendable {
             $0.name != name && $0.ended > before.times.upperBound
                 && $0.wasBeyond(span.revisions.lowerBound, before: span.times.lowerBound)
         }) {
-            var (head, tail, end) = (self, self, before.revisions.upperBound)
+            var head = self
+            var tail = self
+            let end = before.revisions.upperBound
             head.snapshots = snapshots.filter { $0.revision <= end }
             tail.snapshots = snapshots.filter { $0.revision > end }
             head.segments = segments.filter { $0.last <= end }

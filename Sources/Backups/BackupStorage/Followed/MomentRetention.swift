@@ -28,7 +28,8 @@ extension ContinuousBackupStore {
         let doubted = trustsNewest ? nil : own.flatMap(\.snapshots).max { $0.time < $1.time }
         let bases = own.map { $0.snapshots.last { $0.time.adding(.seconds(1)) <= oldest && $0 != doubted } }
         guard let newest = bases.compactMap({ $0?.time }).max() else { return [] }
-        var (segments, older): ([Segment], [Snapshot]) = ([], [])
+        var segments: [Segment] = []
+        var older: [Snapshot] = []
         for (history, base) in zip(own, bases) {
             if history.ended < newest {
                 segments += history.segments

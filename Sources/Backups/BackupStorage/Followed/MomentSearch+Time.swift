@@ -58,7 +58,8 @@ extension MomentSearch {
     private func read(
         _ time: Timestamp, at crossing: Int, of history: History, in lineage: Int
     ) async throws(BackupProblem) -> Reading? {
-        let (before, after) = (history.segments[..<crossing].last, history.segments[crossing...])
+        let before = history.segments[..<crossing].last
+        let after = history.segments[crossing...]
         let files = try await files(around: time, before, after)
         let marks = files.flatMap(\.marks).filter { $0.time <= time.milliseconds }
         let snapshots = history.snapshots.filter { $0.time.isBefore(time) && $0.revision <= after.first?.last ?? .max }
@@ -102,7 +103,8 @@ extension MomentSearch {
         around time: Timestamp, _ before: ContinuousBackupStore.Segment?,
         _ after: ArraySlice<ContinuousBackupStore.Segment>
     ) async throws(BackupProblem) -> [ChangeSegment] {
-        var (files, problem): ([ChangeSegment], BackupProblem?) = ([], nil)
+        var files: [ChangeSegment] = []
+        var problem: BackupProblem? = nil
         for segment in [before].compactMap(\.self) + after.prefix(32) {
             do throws(BackupProblem) { files.append(try await reader.read(segment)) } catch {
                 guard error.isOfOneFile else { throw error }

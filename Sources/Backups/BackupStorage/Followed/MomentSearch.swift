@@ -88,7 +88,8 @@ package struct MomentSearch: Sendable {
         let ends = lineages.indices.compactMap { index in lineages[index].newest.map { (index, $0.span) } }
         guard let (index, span) = ends.max(by: { ($0.1.times.upperBound, $0.0) < ($1.1.times.upperBound, $1.0) })
         else { return nil }
-        let (revision, time) = (span.revisions.upperBound, span.times.upperBound)
+        let revision = span.revisions.upperBound
+        let time = span.times.upperBound
         var doubts = lineages.indices.compactMap { unusable(in: $0, after: time, isChosen: $0 == index) }
         if time > now.adding(.seconds(300)) {
             let others = ends.filter { $0.0 != index }.suffix(1).map {

@@ -19,7 +19,8 @@ final class SegmentBatches: Sendable {
     init?(_ segments: [ContinuousBackupStore.Segment], _ stores: BackupStores) {
         guard segments.count > 1, let store = stores.of(segments[0].address) as? any BatchStore else { return nil }
         let most = min(32 << 20, (UnnamedFile.room ?? .max) / 4)
-        var (batches, bytes): ([[ContinuousBackupStore.Segment]], Int64) = ([[]], 0)
+        var batches: [[ContinuousBackupStore.Segment]] = [[]]
+        var bytes: Int64 = 0
         var indexes: [BackupAddress: Int] = [:]
         for segment in segments where segment.bytes <= most {
             // A file takes at least a block.
@@ -55,7 +56,8 @@ final class SegmentBatches: Sendable {
     private func task(for index: Int) -> Task<Files, Never>? {
         state.withLock { state in
             while state.begun < min(index + 2, batches.count) {
-                let (before, batch) = (state.tasks[state.begun - 1], batches[state.begun])
+                let before = state.tasks[state.begun - 1]
+                let batch = batches[state.begun]
                 state.tasks[state.begun] = Task { [store] in
                     _ = await before?.value
                     return await Self.fetch(batch, from: store)

@@ -37,7 +37,8 @@ extension BackupReader {
     package func restore(
         _ ways: [StoredMoment], _ progress: SnapshotProgress? = nil
     ) async throws(BackupProblem) -> (file: LocalBackup, moment: StoredMoment) {
-        var (problems, reached): ([BackupProblem], Int64?) = ([], nil)
+        var problems: [BackupProblem] = []
+        var reached: Int64? = nil
         for var moment in ways {
             // A file that turns out to be of no use is taken out, and what is left is tried.
             while let base = moment.history.base(for: moment.revision) {

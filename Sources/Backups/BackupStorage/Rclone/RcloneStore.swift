@@ -37,7 +37,8 @@ final class RcloneStore: BackupStore {
     func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) async throws(BackupProblem)
         -> Listing
     {
-        let (folder, depth) = (Self.parts(prefix).folder, enters("folder") ? 3 : 1)
+        let folder = Self.parts(prefix).folder
+        let depth = enters("folder") ? 3 : 1
         let wantsHidden = Self.parts(prefix).name.hasPrefix(".")
         var listing = Listing()
         do throws(BackupProblem) {

@@ -34,7 +34,8 @@ package struct StoreChoices: Sendable {
             throw StoreError(
                 .configuration, problem.message, advice: "\(problem.advice); see the variables ETCD_PLAYBOOK_S3_…")
         }
-        let (endpoint, knownRegion) = (endpoint ?? found.endpoint, region ?? found.region)
+        let endpoint = endpoint ?? found.endpoint
+        let knownRegion = region ?? found.region
         guard let credentialCache = try await credentialCache(found, region: knownRegion) else {
             throw StoreError(
                 .configuration, "there are no credentials for the bucket \(name)",

@@ -68,7 +68,8 @@ struct BoltWalk {
         guard value.count >= Self.bucketHead else { throw file.damage("a bucket has no root page") }
         var number = value.withUnsafeBytes { $0.integer64(at: 0) }
         if number == 0 {
-            var (last, walk) = ([UInt8](), self)
+            var last = [UInt8]()
+            var walk = self
             var keySize = 0
             try walk.items(ofBucket: value) { (item: BoltPage.Item) throws(SnapshotError) in
                 last = Array(item.bytes)

@@ -87,7 +87,8 @@ struct CompressedFile {
         guard target >= 0 else { throw noRoom(folder, errno) }
         unlink(name)
         do throws(SnapshotError) {
-            var (size, limit) = (0, Self.largestText)
+            var size = 0
+            var limit = Self.largestText
             try decompress { (piece: ArraySlice<UInt8>) throws(SnapshotError) in
                 if size == 0, isDatabase { limit = try self.limit(ofDatabase: piece) }
                 size += piece.count
@@ -137,8 +138,10 @@ struct CompressedFile {
         of bytes: [UInt8], name: String, keeping most: Int
     ) throws(SnapshotError) -> (start: [UInt8], size: Int)? {
         let stream = DecompressedStream(.zstd)
-        var (start, size) = ([UInt8](), 0)
-        var (output, rest) = ([UInt8](repeating: 0, count: 1 << 16), bytes[...])
+        var start = [UInt8]()
+        var size = 0
+        var output = [UInt8](repeating: 0, count: 1 << 16)
+        var rest = bytes[...]
         while let step = stream.decompress(rest, to: &output) {
             size += step.written
             guard size <= ChangeSegment.largest else { throw ChangeSegment.tooLarge(name) }

@@ -7,7 +7,8 @@ struct NumberSet {
 
     /// Adds a number that is less than the count. Returns false if the set had it already.
     mutating func insert(_ number: UInt64) -> Bool {
-        let (word, bit) = (Int(number / 64), UInt64(1) << (number % 64))
+        let word = Int(number / 64)
+        let bit = UInt64(1) << (number % 64)
         guard words[word] & bit == 0 else { return false }
         words[word] |= bit
         return true

@@ -100,7 +100,8 @@ struct TreeWriter {
     }
 
     private func writeBranch(_ children: ArraySlice<Child>) throws(SnapshotError) -> Child {
-        var (elements, keys) = (ByteWriter(), [UInt8]())
+        var elements = ByteWriter()
+        var keys = [UInt8]()
         for (index, child) in children.enumerated() {
             elements.add32(UInt32((children.count - index) * BoltPage.elementSize + keys.count))
             elements.add32(UInt32(child.key.count))

@@ -244,7 +244,8 @@ package struct ChangeSegment: Sendable {
 
     /// Whether each change has its bytes.
     private var isWhole: Bool {
-        var (position, found) = (0, 0)
+        var position = 0
+        var found = 0
         while position < changes.count {
             guard position + Self.headSize <= changes.count else { return false }
             position = end(ofChangeAt: position)
@@ -255,7 +256,8 @@ package struct ChangeSegment: Sendable {
 
     /// Whether it has changes of each of its revisions, in their order, and no others.
     private var hasEachRevision: Bool {
-        var (reached, found) = (first - 1, 0)
+        var reached = first - 1
+        var found = 0
         forEach { item, _ in
             guard item.revision == reached && found > 0 || item.revision - 1 == reached else { return }
             reached = item.revision
@@ -306,7 +308,8 @@ package struct ChangeSegment: Sendable {
         var segment = ChangeSegment(cluster: 0, first: 0)
         segment.changes = changes
         for position in segment.positions {
-            let (start, end) = (position + headSize, segment.end(ofChangeAt: position))
+            let start = position + headSize
+            let end = segment.end(ofChangeAt: position)
             try Array(changes[start..<end]).asItem(keySize: Int(changes[position]), body)
         }
     }

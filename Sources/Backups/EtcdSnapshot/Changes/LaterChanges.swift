@@ -141,7 +141,8 @@ extension EtcdDatabase {
         let leases = later.leases.filter { !known.contains($0.id) }
         let changes = changes(adding: leases, compactedTo: revision)
         let changed = later.keys
-        var (keys, met): (Int64, Int) = (0, 0)
+        var keys: Int64 = 0
+        var met: Int = 0
         for bucket in try buckets(&walk, with: [.key, .lease, .meta]) {
             var tree = TreeWriter(output)
             var number: UInt64 = 0

@@ -76,7 +76,8 @@ package struct BackupIdentity: Sendable, Hashable {
     private static func newestFirst(_ backups: [BackupIdentity]) -> [BackupIdentity] {
         let haveTimes = backups.allSatisfy { $0.named != nil }
         let sorted = backups.sorted { left, right in
-            let (leftTime, rightTime) = (left.named ?? 0, right.named ?? 0)
+            let leftTime = left.named ?? 0
+            let rightTime = right.named ?? 0
             if haveTimes, leftTime != rightTime { return leftTime > rightTime }
             if left.revision != right.revision { return left.revision > right.revision }
             return leftTime != rightTime ? leftTime > rightTime : left.path > right.path

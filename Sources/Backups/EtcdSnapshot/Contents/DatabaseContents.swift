@@ -75,7 +75,8 @@ public struct DatabaseAlarm: Sendable, Hashable {
 
 extension DatabaseAlarm {
     init?(_ message: UnsafeRawBufferPointer) {
-        var (member, kind): (UInt64, UInt64) = (0, 0)
+        var member: UInt64 = 0
+        var kind: UInt64 = 0
         var fields = MessageFields(message)
         while let (number, value) = fields.next() {
             guard case .integer(let integer) = value else { continue }

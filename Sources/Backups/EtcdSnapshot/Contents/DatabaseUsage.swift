@@ -116,7 +116,8 @@ extension EtcdDatabase {
         _ count: Int, _ live: LiveKeys, findsBusy: Bool, _ isChosen: (UnsafeRawBufferPointer) -> Bool
     ) throws(SnapshotError) -> ([DatabaseUsage.LargeKey], [DatabaseUsage.BusyKey]) {
         guard count > 0 else { return ([], []) }
-        var (largest, busiest): ([DatabaseUsage.LargeKey], [DatabaseUsage.BusyKey]) = ([], [])
+        var largest: [DatabaseUsage.LargeKey] = []
+        var busiest: [DatabaseUsage.BusyKey] = []
         try items(of: .key) { (item: BoltPage.Item) throws(SnapshotError) in
             // Most are too small, which shows without reading them.
             let size = Int64(item.bytes.count)
@@ -193,7 +194,8 @@ struct PrefixTree {
 
     /// Sums by namespace and by kind; nil if there are no objects of Kubernetes.
     func objects() -> DatabaseUsage.Objects? {
-        var (namespaces, kinds): ([String: DatabaseUsage.Share], [String: DatabaseUsage.Share]) = ([:], [:])
+        var namespaces: [String: DatabaseUsage.Share] = [:]
+        var kinds: [String: DatabaseUsage.Share] = [:]
         for node in nodes where node.sum.revisions > 0 {
             guard let name = KubernetesName(key: node.sum.prefix + "x".utf8) else { continue }
             kinds[name.kind, default: .init(prefix: Array(name.kind.utf8))].add(node.sum)

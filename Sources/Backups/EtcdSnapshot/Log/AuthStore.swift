@@ -24,7 +24,8 @@ struct AuthStore {
 
     /// - Parameter readsUsers: whether they are needed even if authentication is off.
     init(_ database: EtcdDatabase, readsUsers: Bool) throws(SnapshotError) {
-        var (isEnabled, revision) = (false, UInt64(0))
+        var isEnabled = false
+        var revision = UInt64(0)
         try database.items(of: .auth) { (item: BoltPage.Item) throws(SnapshotError) in
             if item.key.elementsEqual(Self.enabledKey) { isEnabled = item.value.first == 1 }
             if item.key.elementsEqual(Self.revisionKey), item.value.count == 8 {

@@ -97,7 +97,8 @@ extension LogRequest {
         _ message: UnsafeRawBufferPointer
     ) -> (request: LogRequest, user: [UInt8], authRevision: UInt64)? {
         var request = LogRequest.irrelevant
-        var (user, revision) = ([UInt8](), UInt64(0))
+        var user = [UInt8]()
+        var revision = UInt64(0)
         var fields = MessageFields(message)
         while let (number, value) = fields.next() {
             guard case .bytes(let bytes) = value else { continue }
@@ -146,7 +147,8 @@ extension LogRequest.AuthChange {
     /// - Returns: nil if it changes nothing.
     fileprivate init?(kind: UInt64, _ message: UnsafeRawBufferPointer) {
         let parts = message.parts
-        let (name, role) = (parts[1] ?? [], parts[2] ?? [])
+        let name = parts[1] ?? []
+        let role = parts[2] ?? []
         switch kind {
         case 1000: self = .enable
         case 1011: self = .disable
@@ -186,7 +188,9 @@ extension LogRequest.Password {
 extension LogRequest.Operation {
     /// - Parameter kind: 2 for a put, 3 for a deletion, 4 for a transaction, as in a transaction; 1 for a range.
     fileprivate init?(kind: UInt64, _ message: UnsafeRawBufferPointer, depth: Int) {
-        var (keys, put, transaction) = (LogRequest.Keys(), LogRequest.Put(), LogRequest.Transaction())
+        var keys = LogRequest.Keys()
+        var put = LogRequest.Put()
+        var transaction = LogRequest.Transaction()
         var fields = MessageFields(message)
         while let (number, value) = fields.next() {
             switch (kind, number, value) {

@@ -104,7 +104,8 @@ package enum MemberHistory {
         later.sample.forEach(note)
         try later.database?.forEachKey(revision: isExact ? start : nil) { note($0) }
         if isExact, earlier.count != (later.database == nil ? later.count : states.count) { return .no }
-        var (shared, hasLastWrite) = (0, false)
+        var shared = 0
+        var hasLastWrite = false
         try database.forEachKey { key in
             guard let state = states[key.key.hashValue], state.follows(KeyState(key), at: start) else { return }
             shared += 1

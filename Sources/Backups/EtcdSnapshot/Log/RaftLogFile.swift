@@ -99,7 +99,9 @@ final class RaftLogFile {
     /// A power failure can leave any sectors of the last write empty, so records after an empty sector prove no damage
     /// yet. But a write has entries and then a hard state, and etcd waits for the disk before it writes more.
     func rest(from start: Int) throws(SnapshotError) -> Rest {
-        var (position, zeros, hasEmptySector) = (start, 0, false)
+        var position = start
+        var zeros = 0
+        var hasEmptySector = false
         var kinds: [LogRecord.Kind] = []
         while position < size {
             let bytes = try read(Self.sector - position % Self.sector, at: position)

@@ -4,7 +4,8 @@ import SystemTools
 package enum V2Keys {
     /// Reads the directory `member`. Conditions and expiry are not evaluated, so a key may be listed that is gone.
     package static func names(in member: String) throws -> [String] {
-        var (paths, index) = (Set<String>(), UInt64(0))
+        var paths = Set<String>()
+        var index = UInt64(0)
         if let name = try namesInFolder(member + "/snap").filter({ $0.hasSuffix(".snap") }).max() {
             let path = "\(member)/snap/\(name)"
             let file = try OpenFile(path).read(from: 0, count: Int(FileFacts(path)?.bytes ?? 0))

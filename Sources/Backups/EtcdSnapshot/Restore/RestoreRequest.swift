@@ -138,7 +138,8 @@ package struct RestoreRequest: Sendable {
     /// Lua's JSON keeps 14 digits. A cluster that was once bumped to microseconds must stay with them, and so does
     /// Kubernetes, where that may be unknown and a step back does the most harm.
     private func clock(for summary: DatabaseSummary, _ now: Int64) -> Int64 {
-        let (seen, short) = (max(seenRevision ?? 0, summary.revision), (now - Self.earliestTime) / 20)
+        let seen = max(seenRevision ?? 0, summary.revision)
+        let short = (now - Self.earliestTime) / 20
         let fits = short > seen || seenRevision == seen && seen < Self.shortClock.upperBound - Self.leastBump
         return fits && Self.shortClock.contains(short) && !summary.hasKubernetesKeys ? short : now
     }

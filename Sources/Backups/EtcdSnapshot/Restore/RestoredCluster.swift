@@ -127,7 +127,8 @@ public struct RestoredCluster: Sendable, Hashable {
         guard let colon = address.lastIndex(of: ":"), !address.contains("/"), !address.contains("@") else {
             return false
         }
-        let (host, port) = (address[..<colon], address[address.index(after: colon)...])
+        let host = address[..<colon]
+        let port = address[address.index(after: colon)...]
         return !port.isEmpty && port.allSatisfy(\.isASCIIDigit) && (!host.contains(":") || host.hasSuffix("]"))
     }
 }

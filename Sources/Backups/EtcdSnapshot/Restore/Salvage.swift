@@ -118,7 +118,8 @@ struct Salvage {
 
     /// Nil if the items are damaged.
     private func items(ofSmall bucket: DatabaseBucket) -> DatabaseChanges.Items? {
-        var (items, walk) = (DatabaseChanges.Items(), BoltWalk(file))
+        var items = DatabaseChanges.Items()
+        var walk = BoltWalk(file)
         let isGood = (try? walk.items(ofBucket: bucket.value) { items[Array($0.key)] = Array($0.value) }) != nil
         return isGood ? items : nil
     }
@@ -188,7 +189,8 @@ struct Salvage {
                     open.append((child.page, Gap(low: child.key, high: high)))
                 }
             } else if page.kind == .leaf {
-                var (index, last) = (0, range.low)
+                var index = 0
+                var last = range.low
                 let fault = page.items { item in
                     body(item, number, index)
                     index = index + 1

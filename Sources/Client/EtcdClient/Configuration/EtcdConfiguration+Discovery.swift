@@ -13,7 +13,8 @@ extension EtcdConfiguration {
     /// - Throws: `noEndpointAvailable` if none is found.
     public func discovered() async throws(EtcdError) -> EtcdConfiguration {
         guard let domain = discoverySRV, !domain.isEmpty else { return self }
-        let (secure, plain) = (serviceName("etcd-client-ssl", domain), serviceName("etcd-client", domain))
+        let secure = serviceName("etcd-client-ssl", domain)
+        let plain = serviceName("etcd-client", domain)
         let (withTLS, without) = await withTaskGroup { group in
             group.addTask { await look(up: plain) }
             return (await look(up: secure), await group.next() ?? .success([]))

@@ -51,7 +51,8 @@ package struct ClusterHistory: Sendable {
 
 extension EtcdError {
     fileprivate static func otherCluster(_ other: UInt64, instead cluster: UInt64) -> EtcdError {
-        let (old, new) = (String(cluster, radix: 16), String(other, radix: 16))
+        let old = String(cluster, radix: 16)
+        let new = String(other, radix: 16)
         return EtcdError(
             .otherCluster, "another cluster responds now: \(new) instead of \(old)", outcome: .refused
         ).ofRead

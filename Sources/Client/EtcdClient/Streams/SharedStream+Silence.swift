@@ -41,7 +41,8 @@ extension SharedStream {
     }
 
     private func look(at request: WatchRequest, for limit: Duration, _ client: EtcdClient) async -> Finding {
-        var (request, next) = (request, Int64(0))
+        var request = request
+        var next = Int64(0)
         request.createdNotify = true
         request.progressNotify = false
         request.checksContinuity = false

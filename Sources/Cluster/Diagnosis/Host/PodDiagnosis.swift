@@ -100,7 +100,8 @@ package struct PodDiagnosis: Sendable {
     /// The previous log and the current log. While a container waits for its restart, they are the same.
     private mutating func logs(of pod: PodState) async -> [[UInt8]] {
         guard pod.hasEnded || pod.isRunning else { return [] }
-        var (logs, failure) = ([[UInt8]](), Kubectl.Failure?.none)
+        var logs = [[UInt8]]()
+        var failure = Kubectl.Failure?.none
         for flags in pod.restarts > 0 ? [["--previous"], []] : [[]] {
             do {
                 let log = try await set.kubectl.run(["logs", pod.name, "-c", pod.container, "--tail=5000"] + flags)

@@ -78,7 +78,8 @@ package struct LiveDiagnosis: Sendable {
             var member = keepsFigures ? old ?? new : new
             member.sinceStart =
                 old?.sinceStart ?? rules.members.first { $0.view.hexID == new.id }?.countsSinceStart(at: period.began)
-            let (before, now) = (old?.reads ?? [], new.responds ? new.reads : Array(repeating: -1, count: 20))
+            let before = old?.reads ?? []
+            let now = new.responds ? new.reads : Array(repeating: -1, count: 20)
             member.reads = before + Array(repeating: 0, count: 20 * (periods - 1) - before.count) + now
             return member
         }

@@ -94,7 +94,8 @@ struct MemberFigures {
         record.watchers = observed.last?[.watchers].map { Int64($0) }
         record.missingLinks = view.missingLinks.map { String($0, radix: 16) }.sorted()
         record.reads = (0..<20).map { part in
-            let (start, end) = (Double(part) * seconds / 20, Double(part + 1) * seconds / 20)
+            let start = Double(part) * seconds / 20
+            let end = Double(part + 1) * seconds / 20
             let reads = observed.reads.filter { $0.start < end && $0.start + $0.seconds >= start }
             return reads.allSatisfy(\.isAnswered) ? reads.map(\.seconds).max() ?? 0 : -1
         }

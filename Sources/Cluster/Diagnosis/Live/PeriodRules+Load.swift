@@ -51,7 +51,8 @@ extension PeriodRules {
     /// Leases and writes reach all members. The finding names those whose clients make them.
     var writes: Finding? {
         guard let busiest = members.max(by: { $0.writesPerSecond < $1.writesPerSecond }) else { return nil }
-        let (writes, grants) = (busiest.writesPerSecond, busiest.rate(.grants) ?? 0)
+        let writes = busiest.writesPerSecond
+        let grants = busiest.rate(.grants) ?? 0
         if grants >= 5, 2 * grants >= writes {
             let names = asked { $0.calls("LeaseGrant") }
             return Finding(

@@ -78,7 +78,8 @@ package struct PeriodRules {
     private var slowWrites: String? {
         let times = period.writes.map(\.seconds).sorted()
         guard let longest = times.last, ownPausedShare <= 0.2 else { return nil }
-        let (median, way) = (times[times.count / 2], 2 * (leader?.fastestRead ?? 0))
+        let median = times[times.count / 2]
+        let way = 2 * (leader?.fastestRead ?? 0)
         if median > 0.3 + way { return "writes take \(Amount.time(median))" }
         return longest > 2 + way ? "a write waited for \(Amount.time(longest))" : nil
     }

@@ -8,7 +8,9 @@ extension LogDiagnosis {
             [.refused, .noRoute, .silent].contains(link.fault) && link.peer != Self.anotherMember
                 && !isExplained(link.episode, on: link.peer) && !isExplained(link.episode, on: link.observer)
         }
-        var (down, cut, frozen) = ([Link](), [Link](), [Link]())
+        var down = [Link]()
+        var cut = [Link]()
+        var frozen = [Link]()
         for link in open {
             let own = members.first { $0.name == link.peer }
             let runs = own?.runs ?? []

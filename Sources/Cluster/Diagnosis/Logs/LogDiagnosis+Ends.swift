@@ -151,7 +151,8 @@ extension LogDiagnosis {
             let last = episodes.map(\.last).max() ?? 0
             return runs.contains { $0.served ?? 0 > last || $0.first > last && hasStartedRaft($0, of: member) }
         }
-        let (name, locked) = (member.name, member.episodes[.lockedDatabase])
+        let name = member.name
+        let locked = member.episodes[.lockedDatabase]
         let isUnlocked = !locked.isEmpty && hasPassed(locked)
         add(
             .locked, [name], locked, "\(name) waited for its database",

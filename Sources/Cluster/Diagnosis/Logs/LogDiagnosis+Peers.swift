@@ -26,7 +26,8 @@ extension LogDiagnosis {
         members.flatMap { member in
             member.episodes.all.flatMap { sign, episodes -> [Link] in
                 guard case .peer(let peer, let fault) = sign else { return [] }
-                let (other, isByAddress) = (name(peer), { if case .id = peer { false } else { true } }())
+                let other = name(peer)
+                let isByAddress = { if case .id = peer { false } else { true } }()
                 return episodes.map {
                     Link(observer: member.name, peer: other, fault: fault, episode: $0, isByAddress: isByAddress)
                 }

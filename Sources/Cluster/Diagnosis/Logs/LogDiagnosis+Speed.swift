@@ -8,7 +8,8 @@ extension LogDiagnosis {
 
     mutating func addSlowness() {
         for member in members {
-            let (name, pauses) = (member.name, member.episodes[.defragmentation].filter { $0.worst >= 1 })
+            let name = member.name
+            let pauses = member.episodes[.defragmentation].filter { $0.worst >= 1 }
             add(
                 .maintenance, [name], pauses, "\(name) served nothing while it was defragmented",
                 figures: "That took up to \(Self.longest(pauses)).", now: Advice.findDefragmentation,
@@ -25,7 +26,9 @@ extension LogDiagnosis {
             func load(_ sign: Sign, atLeast count: Int) -> [Episode] {
                 member.episodes[sign].filter { $0.count >= count && !stalls.isNear($0) }
             }
-            let (name, reads, logins) = (member.name, load(.largeRead, atLeast: 3), load(.slowLogin, atLeast: 10))
+            let name = member.name
+            let reads = load(.largeRead, atLeast: 3)
+            let logins = load(.slowLogin, atLeast: 10)
             let prefix = reads.whole?.detail ?? ""
             add(
                 .largeReads, [name], reads, "clients read very large ranges from \(name)",

@@ -107,7 +107,8 @@ extension LogDiagnosis {
             now: Advice.measureAgain, later: Advice.compareWithMetrics)
         for index in troubles.indices {
             // Each symptom stands under the first finding of its time.
-            let (trouble, earlier) = (troubles[index], troubles[..<index].filter { $0.finding.severity == .problem })
+            let trouble = troubles[index]
+            let earlier = troubles[..<index].filter { $0.finding.severity == .problem }
             troubles[index].finding.symptoms = symptoms { episode in
                 trouble.covers(episode) && !earlier.contains { $0.covers(episode) }
             }

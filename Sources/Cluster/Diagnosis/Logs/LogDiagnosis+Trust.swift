@@ -72,7 +72,8 @@ extension LogDiagnosis {
         var named = links.filter { $0.peer != Self.anotherMember && $0.observer != Self.anotherMember }
         if !named.allSatisfy(\.isByAddress) { named.removeAll(where: \.isByAddress) }
         guard !named.isEmpty else { return Set(links.map(\.peer)).subtracting([Self.anotherMember]).sorted() }
-        let (owners, observers) = (Set(named.map(\.peer)), Set(named.map(\.observer)))
+        let owners = Set(named.map(\.peer))
+        let observers = Set(named.map(\.observer))
         guard let observer = observers.first, observers.count == 1, owners.count > 1 else {
             let common = Self.shared(named)
             return common.count == 1 ? common : owners.sorted()
@@ -108,9 +109,8 @@ extension LogDiagnosis {
         guard !isRejecter || fault > .notYetValid else {
             return addClock(of: names, links, "By its clock, the certificates of the other members are not valid.")
         }
-        let (who, several) = (
-            names.isEmpty ? "the member at the quoted address" : HumanValue.list(names), names.count > 1
-        )
+        let who = names.isEmpty ? "the member at the quoted address" : HumanValue.list(names)
+        let several = names.count > 1
         let subject = several ? "the peer certificates of \(who)" : "the peer certificate of \(who)"
         let (problem, now) =
             switch fault {

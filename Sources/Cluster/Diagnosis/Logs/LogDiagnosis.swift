@@ -32,7 +32,8 @@ package struct LogDiagnosis {
     ///   - name: the member whose log it is, if it is only one and does not say so.
     ///   - until: the time up to which the logs are known to be complete. A calm member logs nothing.
     package init(_ reader: LogReader, name: String? = nil, until: Timestamp? = nil) {
-        var (members, records) = (reader.members.sorted { $0.name < $1.name }, reader.records)
+        var members = reader.members.sorted { $0.name < $1.name }
+        var records = reader.records
         if let name, members.count == 1 {
             members[0].label = name
             for index in records.indices where !records[index].members.isEmpty {
@@ -144,7 +145,8 @@ package struct LogDiagnosis {
         let disarmings = members.flatMap { $0.episodes[.disarmed] }.map(\.last)
         let disarmed = disarmings.max() ?? 0
         for isCorrupt in [false, true] {
-            var (episodes, names) = ([Episode](), Set<String>())
+            var episodes = [Episode]()
+            var names = Set<String>()
             for (sign, found) in members.flatMap(\.episodes.all) {
                 switch (sign, isCorrupt) {
                 case (.noSpace(let id), false), (.corrupt(let id), true):

@@ -36,7 +36,8 @@ struct Bytes {
     }
 
     func index(of text: StaticString) -> Int? {
-        let (wanted, size) = (text.utf8Start, text.utf8CodeUnitCount)
+        let wanted = text.utf8Start
+        let size = text.utf8CodeUnitCount
         // JSON is full of quotes, so the search jumps to the byte after one.
         let anchor = size > 1 && wanted[0] == 0x22 ? 1 : 0
         var position = 0
@@ -90,7 +91,9 @@ struct Bytes {
 
     /// A digest that is equal for texts that differ only in numbers, addresses and IDs.
     var shape: Int {
-        var (hash, word, hasDigit) = (0, 0, false)
+        var hash = 0
+        var word = 0
+        var hasDigit = false
         for index in 0...min(count, 300) {
             let byte = self[index]
             if byte &- 0x30 < 10 {
@@ -116,7 +119,8 @@ struct Bytes {
 
     /// The number that exactly so many digits at an index make.
     func digits(_ length: Int, at index: Int) -> Int? {
-        var (number, position) = (0, index)
+        var number = 0
+        var position = index
         while position < index + length {
             let digit = self[position] &- 0x30
             guard digit < 10 else { return nil }
@@ -135,7 +139,8 @@ struct Bytes {
 
     /// The hexadecimal member ID at the beginning; nil for 0, which no member has.
     var memberID: UInt64? {
-        var (id, index) = (UInt64(0), 0)
+        var id = UInt64(0)
+        var index = 0
         while index < 16 {
             let byte = self[index]
             guard byte &- 0x30 < 10 || byte &- 0x61 < 6 else { break }
@@ -148,9 +153,12 @@ struct Bytes {
 
     /// The seconds of a duration of Go at the beginning, such as `1m2.5s` or `340µs`.
     var seconds: Double? {
-        var (rest, total) = (self, Double?.none)
+        var rest = self
+        var total = Double?.none
         while rest[0] &- 0x30 < 10 {
-            var (value, scale, index) = (0.0, 0.0, 0)
+            var value = 0.0
+            var scale = 0.0
+            var index = 0
             while index < 30, rest[index] &- 0x30 < 10 || rest.has(".", at: index) {
                 if rest.has(".", at: index) {
                     scale = 1
@@ -197,7 +205,8 @@ struct Bytes {
 
     /// The content of a JSON string.
     var unescaped: [UInt8] {
-        var (result, rest) = ([UInt8](), self)
+        var result = [UInt8]()
+        var rest = self
         result.reserveCapacity(count)
         while let slash = rest.index(ofByte: 0x5C) {
             result.append(contentsOf: rest.prefix(slash).buffer)
@@ -219,7 +228,8 @@ struct Bytes {
 
     /// The bytes without the colours of a terminal.
     var withoutColours: [UInt8] {
-        var (result, rest) = ([UInt8](), self)
+        var result = [UInt8]()
+        var rest = self
         while let escape = rest.index(ofByte: 0x1B) {
             result.append(contentsOf: rest.prefix(escape).buffer)
             var end = escape + 2

@@ -14,7 +14,9 @@ struct LineOrigin {
     ///
     /// - Returns: the entry; the rest after the last time or separator if none begins.
     mutating func readPrefix(of line: Bytes, now: Int64) -> Bytes {
-        var (rest, plain, previous) = (line, line, Bytes(""))
+        var rest = line
+        var plain = line
+        var previous = Bytes("")
         var words: (start: Bytes, count: Int)?
         for _ in 0..<16 where !rest.isEmpty {
             if LogLine.beginsEntry(rest) {

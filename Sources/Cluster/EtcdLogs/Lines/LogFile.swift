@@ -19,7 +19,9 @@ extension LogReader {
         }
         let modified = FileFacts(path).map { Int64($0.modified) * 1000 }
         begin(path == "-" ? "the standard input" : path, written: path == "-" ? nil : modified, isNamed: isNamed)
-        var (stream, output, problem) = (DecompressedStream?.none, [UInt8](), String?.none)
+        var stream = DecompressedStream?.none
+        var output = [UInt8]()
+        var problem = String?.none
         let start = Array(input.prefix(4))
         let isCompressed = DecompressedStream(start: start) != nil
         if isCompressed { output = [UInt8](repeating: 0, count: 1 << 18) }

@@ -133,7 +133,8 @@ package struct LogReader: Sendable {
     }
 
     private func descend(_ lines: [[UInt8]]) -> Bool {
-        var (own, outer) = ([Int64](), [Int64]())
+        var own = [Int64]()
+        var outer = [Int64]()
         for bytes in lines where own.count < 200 {
             bytes.withUnsafeBufferPointer { buffer in
                 LogLine.read(Bytes(buffer), now: now) { line in
@@ -217,7 +218,8 @@ package struct LogReader: Sendable {
         } else if let plain = own ?? outer {
             let offset = own == nil ? file.processes[index].offset : nil
             if offset == nil, line.writer == .oldEtcd { file.record.lacksTimeZone = true }
-            let (time, last) = (plain.milliseconds + (offset ?? 0), file.processes[index].time ?? 0)
+            let time = plain.milliseconds + (offset ?? 0)
+            let last = file.processes[index].time ?? 0
             // syslog has only whole seconds.
             file.processes[index].time = (0..<1000).contains(last - time) ? last : time
         }
@@ -252,7 +254,8 @@ package struct LogReader: Sendable {
         file.processes[index].member = member
         file.processes[index].lastOfMember = run.last
         file.members.insert(member)
-        let (first, last) = (Timestamp(milliseconds: run.first), Timestamp(milliseconds: run.last))
+        let first = Timestamp(milliseconds: run.first)
+        let last = Timestamp(milliseconds: run.last)
         file.record.first = min(file.record.first ?? first, first)
         file.record.last = max(file.record.last ?? last, last)
     }

@@ -61,7 +61,8 @@ package struct MemberLog: Sendable {
     static func united(_ parts: [MemberLog]) -> [MemberLog] {
         var members = parts
         for index in members.indices.reversed() {
-            let (part, others) = (members[index], members.indices.filter { $0 != index })
+            let part = members[index]
+            let others = members.indices.filter { $0 != index }
             let near = others.filter {
                 !members[$0].locations.isDisjoint(with: part.locations) && !members[$0].isAnonymous
             }

@@ -1,7 +1,8 @@
 /// Which line is which sign, in the words of etcd 3.4 to 3.7. Only this file and `FatalLine` know these words.
 extension Stretch {
     mutating func addSigns(of line: LogLine, at time: Int64) {
-        let (message, fields) = (line.message, line.fields)
+        let message = line.message
+        let fields = line.fields
         func add(_ sign: Sign, took: Bytes? = nil, isLasting: Bool = true) {
             let seconds = took?.seconds ?? 0
             episodes.add(sign, at: time, lasting: isLasting ? seconds : 0, figure: seconds) { (line.quote, "") }
@@ -92,7 +93,8 @@ extension Stretch {
     private mutating func addRequest(
         _ line: LogLine, at time: Int64, _ request: Bytes?, _ response: Bytes?, _ took: Bytes?
     ) {
-        let (request, seconds) = (request ?? Bytes(""), took?.seconds ?? 0)
+        let request = request ?? Bytes("")
+        let seconds = took?.seconds ?? 0
         let error = line.fields.field("\"error\":") ?? (response?.hasPrefix("error:") == true ? response : nil)
         func add(_ sign: Sign, detail: () -> String = { "" }) {
             episodes.add(sign, at: time, lasting: seconds, figure: seconds) { (line.quote, detail()) }
@@ -137,7 +139,8 @@ extension Stretch {
 
     /// The sign of a line about a connection.
     private static func ofPeer(_ line: LogLine) -> Sign? {
-        let (message, fields) = (line.message, line.fields)
+        let message = line.message
+        let fields = line.fields
         var peer: Peer {
             let id: UInt64? =
                 fields.isEmpty
@@ -152,7 +155,8 @@ extension Stretch {
         }
         if message.hasPrefix("prober found high clock drift") || message.hasPrefix("the clock difference against") {
             // A slow response looks like a clock that is behind.
-            let (drift, trip) = (fields.field("\"clock-drift\":")?.seconds, fields.field("\"rtt\":")?.seconds)
+            let drift = fields.field("\"clock-drift\":")?.seconds
+            let trip = fields.field("\"rtt\":")?.seconds
             return drift ?? 1 > 4 * (trip ?? 0) ? .peer(peer, .clockDrift) : nil
         }
         if message.hasPrefix("request cluster ID mismatch")

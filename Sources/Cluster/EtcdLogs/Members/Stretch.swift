@@ -203,7 +203,8 @@ struct Stretch: Sendable {
     // MARK: Who it is
 
     private mutating func identify(_ line: LogLine) {
-        let (message, fields) = (line.message, line.fields)
+        let message = line.message
+        let fields = line.fields
         if id == nil {
             id =
                 fields.field("\"local-member-id\":")?.memberID ?? message.after("starting member ")?.memberID

@@ -192,7 +192,8 @@ package struct MemberSettings: Sendable {
 
     /// The flags of a command line, as `--name=value` or `--name value`.
     package static func flags(in words: ArraySlice<String>) -> [String: String] {
-        var (flags, rest) = ([String: String](), words)
+        var flags = [String: String]()
+        var rest = words
         while let word = rest.popFirst() {
             guard word.hasPrefix("-") else { continue }
             let parts = word.drop { $0 == "-" }.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)

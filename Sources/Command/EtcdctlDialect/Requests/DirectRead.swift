@@ -37,7 +37,8 @@ struct DirectRead {
         }
         var pages = RangePages(wanted.range, revision: wanted.revision, targetBytes: Self.pageBytes)
         let limit = wanted.limit > 0 ? wanted.limit : .max
-        var (left, count) = (limit, Int64?.none)
+        var left = limit
+        var count = Int64?.none
         while left > 0, let page = pages.request {
             guard try printer.flush() else { return }
             var request = wanted
@@ -80,7 +81,9 @@ struct DirectRead {
 
     /// Prints events until the process is stopped. It fails rather than leave an event out.
     func watch(_ wanted: WatchRequest) async throws {
-        var (printer, request, seen) = (printer, wanted, ResponseHeader?.none)
+        var printer = printer
+        var request = wanted
+        var seen = ResponseHeader?.none
         // Notifications of progress keep the position of a quiet watch ahead of compactions.
         request.checksContinuity = true
         request.createdNotify = true

@@ -147,9 +147,11 @@ private final class Forward: Sendable {
         // sudo remembers a password only for the terminal in which it was typed.
         launch.deathSignal = SIGTERM
         launch.hasTerminal = words.contains { $0.contains(/\b(sudo|doas)\b/) }
-        let (child, start) = (try await ChildProcess.start(launch), ContinuousClock.now)
+        let child = try await ChildProcess.start(launch)
+        let start = ContinuousClock.now
         known.withLock { $0.output = output }
-        var (wasOpen, isUseless) = (false, false)
+        var wasOpen = false
+        var isUseless = false
         while child.exitStatus == nil, !Task.isCancelled, !isUseless {
             let age = start.duration(to: .now)
             if let host = Self.listener(on: port) {
@@ -188,7 +190,8 @@ private final class Forward: Sendable {
     private static func freePort() -> Int {
         let file = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         defer { close(file) }
-        var (address, size) = (sockaddr_in(), socklen_t(MemoryLayout<sockaddr_in>.size))
+        var address = sockaddr_in()
+        var size = socklen_t(MemoryLayout<sockaddr_in>.size)
         address.sin_family = sa_family_t(AF_INET)
         address.sin_addr.s_addr = inet_addr("127.0.0.1")
         withUnsafeMutablePointer(to: &address) { pointer in

@@ -180,8 +180,10 @@ extension StateFolder {
     /// only if the latest was rejected, for example because of that run's lock.
     package func toResume(now: Timestamp = .now()) throws(SessionFailure) -> String? {
         let runs = try list()
-        let (ahead, past) = (runs.filter { isAhead($0, of: now) }, runs.filter { !isAhead($0, of: now) })
-        let (found, other) = (resumable(past), resumable(ahead))
+        let ahead = runs.filter { isAhead($0, of: now) }
+        let past = runs.filter { !isAhead($0, of: now) }
+        let found = resumable(past)
+        let other = resumable(ahead)
         // The clock was wrong, or is wrong now, so the ids do not tell which run is the latest.
         if let run = found.run, let second = other.run { throw .wrongClock(run, second) }
         if let latest = past.first, let killed = try killedEarly(after: latest), !isAhead(killed, of: now) {

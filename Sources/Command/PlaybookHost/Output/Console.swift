@@ -50,7 +50,8 @@ package struct Console: Sendable {
 
     /// Whether standard output and standard error are the same terminal, file or log.
     package var hasOneDestination: Bool {
-        var (first, second) = (stat(), stat())
+        var first = stat()
+        var second = stat()
         return fstat(output, &first) == 0 && fstat(errors, &second) == 0
             && (first.st_dev, first.st_ino) == (second.st_dev, second.st_ino)
     }
@@ -66,7 +67,8 @@ package struct Console: Sendable {
         guard let columns else { return text }
         // A secret with a line break in it is not recognised.
         return redactor.redact(text).split(separator: "\n", omittingEmptySubsequences: false).flatMap { line in
-            var (rows, rest): ([Substring], Substring) = ([], line)
+            var rows: [Substring] = []
+            var rest: Substring = line
             // A command can end with the folder "." or "..".
             let isSentence = line.last.map(".?!:".contains) == true && !" ./".contains(line.dropLast().last ?? " ")
             guard isProse || isSentence || line.hasPrefix(StepNote.warningLabel) else { return [line] }

@@ -129,7 +129,9 @@ extension SourceText {
     var withoutComments: String? {
         let before = scalars
         var ranges = before.map(\.range).sorted()[...]
-        var (kept, position, isComment) = ("", SourcePosition.start, false)
+        var kept = ""
+        var position = SourcePosition.start
+        var isComment = false
         for character in text.unicodeScalars {
             while let range = ranges.first, range.end <= position { ranges.removeFirst() }
             if character == "\n" || character == "\r" { isComment = false }

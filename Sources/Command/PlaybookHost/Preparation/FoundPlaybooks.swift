@@ -49,7 +49,8 @@ package struct FoundPlaybooks: Sendable {
             return isTop || text.contains(/(?m)^version: *\d\s/) && text.contains(/(?m)^steps:/)
         }
         let hasVersion = root["version"]?.scalar?.text.wholeMatch(of: /\d/) != nil
-        let (hasName, hasSteps) = (root["name"] != nil, root["steps"] != nil)
+        let hasName = root["name"] != nil
+        let hasSteps = root["steps"] != nil
         // With a list of actions, it is one in spite of a missing version or a misspelt "steps".
         let hasActions =
             root.entries?.contains { $0.value.items?.contains { $0["action"]?.scalar != nil } == true } == true

@@ -69,7 +69,8 @@ package struct PlaybookCopy: Sendable, Codable {
         let sources =
             [YAMLDocument.parse(bytes, name: identity.path).source]
             + included.map { SourceText(name: $0.name, text: $0.text) }
-        var (files, sealed) = ([SavedPlan.File](), Array(identity.digest.utf8))
+        var files = [SavedPlan.File]()
+        var sealed = Array(identity.digest.utf8)
         for (source, digest) in zip(sources, digests) {
             guard let text = source.withoutComments else { return [] }
             files.append(SavedPlan.File(name: source.name, base64: Data(text.utf8).base64EncodedString()))

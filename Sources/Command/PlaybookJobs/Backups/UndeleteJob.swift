@@ -153,7 +153,8 @@ package struct UndeleteJob: Sendable {
 
     /// The keys that the operator chooses from the list; nil if they are only listed.
     private func ask(about found: LostKeys) throws(SessionFailure) -> [LostKey]? {
-        let (record, most) = (found.record(limit: limit), output.isVerbose || limit > 50 ? limit : 5)
+        let record = found.record(limit: limit)
+        let most = output.isVerbose || limit > 50 ? limit : 5
         found.doubts.forEach(output.warn)
         guard output.environment.inputIsTerminal, !found.entries.isEmpty else {
             try output.show(record) { Page($0, most: most) }
@@ -197,7 +198,8 @@ package struct UndeleteJob: Sendable {
     private func missing(_ chosen: [LostKey], _ found: LostKeys, after run: RunRecord, _ client: EtcdClient) async
         -> FailureRecord?
     {
-        var (keys, needsAll) = (Set(chosen.prefix(1000).map(\.loss.key)), false)
+        var keys = Set(chosen.prefix(1000).map(\.loss.key))
+        var needsAll = false
         if case .keys(let named) = selection {
             keys = Set(named)
             needsAll = true

@@ -111,7 +111,8 @@ extension ReportTarget {
     private func metricsFolder() async -> MetricsFolder? {
         guard format == .prometheus else { return nil }
         let parts = FileIdentity.parts(path)
-        let (folder, name) = (parts.folder, String(parts.name))
+        let folder = parts.folder
+        let name = String(parts.name)
         // The collector reports files that cannot be read.
         let others = await FileThread.shared.run {
             ((try? namesInFolder(folder)) ?? []).filter { $0.hasSuffix(".prom") && $0 != name }.sorted()
@@ -130,7 +131,8 @@ enum FileIdentity {
     /// Compares paths whose files may not exist yet.
     static func isSamePlace(_ left: String, _ right: String) -> Bool {
         if left == right || isSame(left, right) { return true }
-        let (one, other) = (parts(left), parts(right))
+        let one = parts(left)
+        let other = parts(right)
         return one.name == other.name && isSame(one.folder, other.folder)
     }
 
@@ -141,7 +143,8 @@ enum FileIdentity {
     }
 
     static func isSame(_ left: String, _ right: String) -> Bool {
-        var (first, second) = (stat(), stat())
+        var first = stat()
+        var second = stat()
         guard stat(left, &first) == 0, stat(right, &second) == 0 else { return false }
         return first.st_dev == second.st_dev && first.st_ino == second.st_ino
     }

@@ -54,7 +54,8 @@ extension Page {
 
     private static func tiles(_ record: HealthRecord) -> Markup {
         let voters = record.members.filter { !$0.isLearner }
-        let (working, quorum) = (voters.count(where: \.isHealthy), voters.count / 2 + 1)
+        let working = voters.count(where: \.isHealthy)
+        let quorum = voters.count / 2 + 1
         let leader = record.members.first { $0.role == .leader }
         return HTMLPage.tiles([
             (
@@ -159,7 +160,8 @@ extension [MemberRecord] {
             }
         }
         return groups.map { members in
-            let (names, text) = (HumanValue.list(members.map(\.shownName)), joined(members).joined())
+            let names = HumanValue.list(members.map(\.shownName))
+            let text = joined(members).joined()
             let plural = text.replacing("connected to it", with: "connected to them").replacing(
                 "nothing from it", with: "nothing from them")
             return (VisibleText.line(names + ": ") + " ", members.count > 1 ? plural : text)

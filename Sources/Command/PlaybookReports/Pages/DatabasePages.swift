@@ -22,7 +22,8 @@ extension Page {
         if let help = checks.files.first(where: { $0.verdict == .configuration })?.error?.help {
             prose(help, label: "help: ", tone: .quoted)
         }
-        let (bad, damaged) = (checks.files.count { !$0.isGood }, checks.files.count { $0.verdict == .failed })
+        let bad = checks.files.count { !$0.isGood }
+        let damaged = checks.files.count { $0.verdict == .failed }
         let total = HumanValue.count(checks.files.count, "file")
         result = Result(
             subject: "Verify",

@@ -53,7 +53,8 @@ extension Page {
             prose(causes, label: "Not seen on \(names) during these \(HumanValue.duration(record.seconds.rounded())): ")
         }
         for words in record.unchecked { prose(words + ".", label: "Not checked: ") }
-        let (problems, notes) = (record.problems.count, record.findings.count - record.problems.count)
+        let problems = record.problems.count
+        let notes = record.findings.count - record.problems.count
         let time = record.seconds > 0 ? ["observed for \(HumanValue.duration(record.seconds.rounded()))"] : []
         let read = record.logs.map { ["read \(HumanValue.count($0.reduce(0) { $0 + $1.lines }, "log line"))"] } ?? []
         let lines = rest.isEmpty ? [] : [HumanValue.count(rest.reduce(0) { $0 + $1.count }, "unexplained line")]

@@ -77,7 +77,8 @@ extension Page {
 extension LostKeysRecord.State {
     /// Says from which states the keys come.
     package static func lines(_ states: [Self]) -> [String] {
-        let (used, most) = (states.filter(\.proposed), 5)
+        let used = states.filter(\.proposed)
+        let most = 5
         var lines = used.prefix(most).map { state in
             "Proposing \(HumanValue.count(state.keys, "key")) from \(state.name)"
                 + (state.when ?? (state.source == .cluster ? "; etcd does not record its time" : "")) + "."

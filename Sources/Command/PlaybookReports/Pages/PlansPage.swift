@@ -18,7 +18,8 @@ extension Page {
         for one in record.skipped { prose("skipped: \(one.reason)", label: "\(one.path): ", tone: .doubtful) }
         for plan in record.plans { add(.details(plan.playbook.path, [.report(plan)])) }
         gap()
-        let (count, changing) = (record.plans.count, record.plans.count { $0.changed == true })
+        let count = record.plans.count
+        let changing = record.plans.count { $0.changed == true }
         let isClear = record.skipped.isEmpty && record.plans.allSatisfy { $0.tone == .good }
         result = Result(
             subject: "Plans", word: failed.isEmpty ? "\(count) planned" : "\(failed.count) of \(count) FAILED",

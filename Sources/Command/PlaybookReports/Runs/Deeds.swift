@@ -19,7 +19,8 @@ struct Deeds {
 
     /// "saved 1 file, defragmented 3 members, reclaimed 154MiB"
     var words: [String] {
-        var (deeds, counts): ([Deed], [Deed: Int]) = ([], [:])
+        var deeds: [Deed] = []
+        var counts: [Deed: Int] = [:]
         let effects = record.steps.flatMap(\.effects).filter { $0.outcome == .done }
         // A leader hands over before its turn, which is a part of that work.
         let isRolling = effects.contains { $0.kind == .blocking }

@@ -130,7 +130,8 @@ struct FollowCommand: ClusterCommand {
     private func continuousBackup(_ client: EtcdClient, _ output: CommandOutput) async throws(SessionFailure)
         -> ContinuousBackup
     {
-        let (destination, stores) = (BackupAddress(to), BackupStores(output))
+        let destination = BackupAddress(to)
+        let stores = BackupStores(output)
         var settings = ContinuousBackup.Settings()
         settings.encoding = BackupEncoding(
             compresses: true, recipients: encryptFor.compactMap { AgeRecipient($0) })

@@ -63,7 +63,9 @@ struct SnapshotExportCommand: ReportingCommand {
 
     func record(_ typed: TypedLine, _ output: CommandOutput) async throws(SessionFailure) -> KeyExportRecord {
         let source = try backups.source(file, output)
-        let (address, stores, help) = (BackupAddress(new: to), source.reader.stores, "specify another file with --to")
+        let address = BackupAddress(new: to)
+        let stores = source.reader.stores
+        let help = "specify another file with --to"
         if let objection = address.objectionToPlainFile {
             throw SessionFailure(
                 .refused, objection,

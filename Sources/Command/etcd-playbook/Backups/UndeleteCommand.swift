@@ -156,7 +156,8 @@ struct UndeleteCommand: ClusterCommand {
         }
         let code: Int32
         do throws(SessionFailure) {
-            let (flags, reader) = (typed.connection.settings(output), try backups.decryption.reader(output))
+            let flags = typed.connection.settings(output)
+            let reader = try backups.decryption.reader(output)
             let context = try typed.connection.oneContext(output.environment, readsOnly: !yes)
             // The printed commands must also work with --yes.
             if let context, context.isFoundOnNode { output.invocation.connection?.append(["--context", context.name]) }

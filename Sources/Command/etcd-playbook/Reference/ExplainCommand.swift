@@ -128,7 +128,8 @@ enum ManualTopic {
     }
 
     func show(_ format: ManualFormat, _ typed: TypedLine) throws {
-        let (output, declarations) = (CommandOutput(typed), Catalog.all.declarations)
+        let output = CommandOutput(typed)
+        let declarations = Catalog.all.declarations
         let actions = ActionManual(jobs: Catalog.jobs.map { ($0.title, Catalog($0.actions).declarations) })
         let codes = DiagnosticManual(actions: declarations)
         let style = output.style

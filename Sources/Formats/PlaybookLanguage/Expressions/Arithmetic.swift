@@ -211,7 +211,8 @@ struct ReleaseText {
             max(one.numbers.count, other.numbers.count) > 1
         else { return nil }
         for index in 0..<max(one.numbers.count, other.numbers.count) {
-            let (first, second) = (one.number(index), other.number(index))
+            let first = one.number(index)
+            let second = other.number(index)
             if first != second { return first < second ? -1 : 1 }
         }
         switch (one.draft, other.draft) {

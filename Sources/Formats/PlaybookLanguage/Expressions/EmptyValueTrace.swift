@@ -119,7 +119,8 @@ private struct EmptyValueTrace {
             }
             return follow(elements[index], Array(path.dropFirst()), evaluator)
         case .call(let call) where call.function == ExpressionFunction.fallback && call.arguments.count == 2:
-            let (first, fallback) = (call.arguments[0], call.arguments[1])
+            let first = call.arguments[0]
+            let fallback = call.arguments[1]
             return follow(evaluator.evaluate(first).value == nil ? fallback : first, path, evaluator)
         case .call(let call) where call.function == ExpressionFunction.join && call.arguments.count == 2:
             return .joined(call.arguments[0], evaluator)

@@ -32,7 +32,8 @@ struct EnvFile {
     }
 
     private mutating func readLine() throws(UnreadableKeys) {
-        let (line, number) = (text.restOfLine, text.line)
+        let line = text.restOfLine
+        let number = text.line
         guard let first = line.first(where: { !$0.isBlank }), first != UInt8(ascii: "#") else {
             text.takeLine()
             return

@@ -189,7 +189,8 @@ struct ExportedKeys {
 
     /// The same list in JSON with other whitespace, as other programs write it.
     private static func readSpaced(_ bytes: [UInt8]) -> KeyPairs? {
-        var (reader, pairs) = (ExportedKeys(bytes, isYAML: false), KeyPairs())
+        var reader = ExportedKeys(bytes, isYAML: false)
+        var pairs = KeyPairs()
         guard reader.token("[") else { return nil }
         repeat {
             guard reader.token("{"), reader.token("\"key\""), reader.token(":"), let key = reader.content(),
@@ -229,7 +230,8 @@ struct ExportedKeys {
             if piece.elementsEqual("[\n]\n".utf8) || piece.elementsEqual("[]\n".utf8) { return (pairs, piece.count) }
             guard reader.take("[\n") else { return reader.isCut && !isLast ? (pairs, 0) : nil }
         }
-        var (length, mayEnd) = (reader.position, false)
+        var length = reader.position
+        var mayEnd = false
         while length < piece.count {
             reader.isCut = false
             guard let pair = reader.pair() else { return reader.isCut && !isLast ? (pairs, length) : nil }

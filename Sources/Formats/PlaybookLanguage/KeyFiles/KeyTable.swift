@@ -78,7 +78,8 @@ private struct Table {
         let columns = (key: try column("key") ?? 0, value: try column("value") ?? 1)
         while let row = try rows.next() {
             try expectCells(in: row, upTo: max(columns.key, columns.value))
-            let (key, value) = (row.cells[columns.key], row.cells[columns.value])
+            let key = row.cells[columns.key]
+            let value = row.cells[columns.value]
             if header == nil, pairs.isEmpty, value.title == "value" {
                 throw row.problem(
                     "name the columns key and value; if this row is a pair, add a row with these names before it")

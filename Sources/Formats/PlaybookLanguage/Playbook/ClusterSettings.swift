@@ -65,7 +65,8 @@ package struct ClusterSettings: ArgumentSet {
         var problems: [FieldProblem] = []
         let names = endpoints ?? []
         if endpoints?.isEmpty == true { problems.append(.noEndpoints) }
-        let (plain, secure) = (names.first { $0.usesTLS == false }, names.first { $0.usesTLS == true })
+        let plain = names.first { $0.usesTLS == false }
+        let secure = names.first { $0.usesTLS == true }
         if let plain = plain?.scheme, let secure = secure?.scheme { problems.append(.mixedEndpoints(plain, secure)) }
         if insecureTransport == true, let scheme = secure?.scheme { problems.append(.insecureTLS(scheme)) }
         if username?.isEmpty == true { problems.append(.noUser) }

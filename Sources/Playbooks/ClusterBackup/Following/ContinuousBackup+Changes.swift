@@ -154,7 +154,8 @@ extension ContinuousBackup {
     /// Stores the open file on this host, and begins the next one.
     private func store(_ recorder: inout ChangeRecorder) async {
         guard let history = folder.state?.history, recorder.hasNews else { return }
-        let (segment, digest) = (recorder.segment, recorder.digest)
+        let segment = recorder.segment
+        let digest = recorder.digest
         await waitForRoom()
         let isStored = await insisting { () async throws(BackupProblem) in
             try await folder.store(segment, in: history, as: settings.encoding)

@@ -6,7 +6,8 @@ import PlaybookRecord
 extension ContinuousBackup {
     /// Moves the files that wait to the store.
     package func uploadAll() async throws(BackupProblem) {
-        let (complete, base) = (board.value.complete, folder.state?.base)
+        let complete = board.value.complete
+        let base = folder.state?.base
         try await folder.upload(to: store) { arrived, waiting in
             board.change { board in
                 board.status.revision = arrived.last?.last ?? board.status.revision
@@ -51,7 +52,8 @@ extension ContinuousBackup {
     /// - Returns: whether it has deleted anything.
     @discardableResult
     package func deleteSurplus() async throws(StepFailure) -> Bool {
-        let (now, known) = (settings.now(), board.value)
+        let now = settings.now()
+        let known = board.value
         guard let retention = settings.retention, let state = folder.state,
             state.base == nil ? known.isConfirmed : known.isChecked, Self.isHourOver(since: known.thinned, now)
         else { return false }

@@ -141,7 +141,8 @@ package struct ContinuousBackup: Sendable {
     private func record(
         _ next: @escaping @Sendable () async throws(EtcdError) -> WatchUpdate, _ recorder: inout ChangeRecorder
     ) async throws(EtcdError) {
-        var (looking, storing) = (ContinuousClock.now, ContinuousClock.now + settings.interval)
+        var looking = ContinuousClock.now
+        var storing = ContinuousClock.now + settings.interval
         while true {
             if ContinuousClock.now >= looking {
                 let isStoring = looking >= storing
@@ -183,7 +184,8 @@ package struct ContinuousBackup: Sendable {
     }
 
     private func keepTending() async {
-        var (last, deletesFrom) = (settings.now(), ContinuousClock.now)
+        var last = settings.now()
+        var deletesFrom = ContinuousClock.now
         while !Task.isCancelled {
             // A clock that jumps ahead would make everything seem old.
             if settings.now().since(last) > .seconds(3600) { deletesFrom = .now + .seconds(3600) }

@@ -17,7 +17,8 @@ struct UploadDelay: Sendable {
     /// Is called once in each interval.
     mutating func news(at now: Timestamp, interval: Duration) -> News? {
         guard let since = isReported ? uploaded : [uploaded, connected].compactMap(\.self).max() else { return nil }
-        let (delay, limit) = (now.since(since), interval * 2 + .seconds(20))
+        let delay = now.since(since)
+        let limit = interval * 2 + .seconds(20)
         // Twice in a row, because a clock can jump.
         defer { wasLate = delay > limit }
         if isReported ? delay > limit - .seconds(10) : !(wasLate && delay > limit) { return nil }

@@ -10,13 +10,14 @@ extension DiffRecord {
         _ comparison: KeyComparison, names: (from: String, to: String), limit: Int, showsValues: Bool,
         redact: (String) -> String
     ) async throws(StepFailure) {
-        var (comparison, total, keys) = (comparison, Counts(prefix: KeyText([])), [Key]())
+        var comparison = comparison
+        var total = Counts(prefix: KeyText([]))
+        var keys = [Key]()
         var prefixes: [[UInt8]: Counts] = [:]
         while let (key, before, after) = try await comparison.next() {
             guard before?.value != after?.value else { continue }
-            let (change, prefix): (Key.Change, _) = (
-                before == nil ? .added : after == nil ? .deleted : .changed, Self.prefix(of: key)
-            )
+            let change: Key.Change = before == nil ? .added : after == nil ? .deleted : .changed
+            let prefix = Self.prefix(of: key)
             total.add(change)
             prefixes[prefix, default: Counts(prefix: KeyText(prefix))].add(change)
             guard keys.count < limit else { continue }

@@ -110,7 +110,8 @@ package struct ExtractedKeys: Sendable {
     private mutating func append(
         _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, _ head: Head
     ) throws(FileProblem) {
-        var (head, content) = (head, [UInt8]())
+        var head = head
+        var content = [UInt8]()
         let digest = digests?.digest(of: value)
         if digest == nil, value.count > Self.shortValue {
             head.start = end + piece.count
@@ -127,7 +128,8 @@ package struct ExtractedKeys: Sendable {
     /// Sorts the keys, after all of them were added.
     private mutating func finish() throws(FileProblem) {
         try flush()
-        var (count, leases) = (0, [(key: [UInt8], id: Int64)]())
+        var count = 0
+        var leases = [(key: [UInt8], id: Int64)]()
         try entries.finish { [hasLeases = digests == nil] key, content in
             count += 1
             let lease = content.loadUnaligned(as: Head.self).lease
@@ -165,7 +167,8 @@ package struct ExtractedKeys: Sendable {
         }
 
         fileprivate mutating func read(size limit: Int) throws(FileProblem) -> [KeyValue]? {
-            var (pairs, size) = ([KeyValue](), 0)
+            var pairs = [KeyValue]()
+            var size = 0
             while size < limit {
                 if waiting.isEmpty, page < keys.entries.pageCount { try loadPage() }
                 guard case (var pair, let value)? = waiting.popFirst() else { break }
@@ -194,7 +197,8 @@ package struct ExtractedKeys: Sendable {
 
     /// SHA-256 of all keys and values, in hexadecimal; blocks.
     package var digest: String {
-        var (hasher, reader) = (SHA256Hasher(), reader)
+        var hasher = SHA256Hasher()
+        var reader = reader
         while let pairs = try? reader.read(size: Self.pieceSize) {
             for pair in pairs {
                 hasher.update(pair.key)

@@ -87,7 +87,8 @@ extension KeyReader {
 
     /// The places of the keys to read together: the cluster's values are probably as large as those of the list.
     private static func section(of list: KeyPairs, from start: Int) -> Range<Int> {
-        var (end, bytes) = (start, 0)
+        var end = start
+        var bytes = 0
         while end < list.count, end - start < mostInRange, bytes < mostBytes {
             bytes += list.size(at: end)
             end += 1

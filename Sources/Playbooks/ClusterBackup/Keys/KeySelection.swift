@@ -19,7 +19,8 @@ package enum KeySelection: Sendable, Hashable {
     package init(keys texts: [String]) { self.init { KeySelection(keys: texts, below: $0) } }
 
     private init(_ below: (KubernetesRoot) -> KeySelection) {
-        let (usual, other) = (below(.registry), below(.openShift))
+        let usual = below(.registry)
+        let other = below(.openShift)
         self = usual == other ? usual : .either(usual, openShift: other)
     }
 
@@ -67,7 +68,8 @@ package enum KeySelection: Sendable, Hashable {
         case .either(let usual, let openShift):
             return { [first = usual.filter, second = openShift.filter] in first($0) || second($0) }
         case .namespace(let name, let root):
-            let (part, own) = (Array("/\(name)/".utf8), Array("\(root.rawValue)namespaces/\(name)".utf8))
+            let part = Array("/\(name)/".utf8)
+            let own = Array("\(root.rawValue)namespaces/\(name)".utf8)
             return { key in
                 guard KubernetesRoot(of: key) == root else { return false }
                 // Most keys are of other namespaces, which shows faster than their names can be read.

@@ -53,7 +53,8 @@ package struct SortedEntries: Sendable {
         var cursors: [Cursor] = []
         func insert(_ cursor: Cursor) throws(FileProblem) {
             guard try cursor.advance(in: file) else { return }
-            var (low, high) = (0, cursors.count)
+            var low = 0
+            var high = cursors.count
             while low < high {
                 let middle = (low + high) / 2
                 if cursor.precedes(cursors[middle]) { low = middle + 1 } else { high = middle }
@@ -89,7 +90,8 @@ package struct SortedEntries: Sendable {
                     let order = Entry(all, at: first).compare(Entry(all, at: second))
                     return order == 0 ? first > second : order < 0
                 }
-                var (writer, last) = (RunWriter(file: file), Entry?.none)
+                var writer = RunWriter(file: file)
+                var last = Entry?.none
                 for start in order {
                     let entry = Entry(all, at: start)
                     if last?.compare(entry) != 0 { try writer.add(entry) }
@@ -154,7 +156,8 @@ private final class Cursor {
     private var pages: ArraySlice<Range<Int>>
     private let number: Int
     private var page = UnsafeMutableRawBufferPointer.allocate(byteCount: 0, alignment: 1)
-    private var (start, end) = (0, 0)
+    private var start = 0
+    private var end = 0
 
     init(_ run: [Range<Int>], number: Int) {
         pages = run[...]

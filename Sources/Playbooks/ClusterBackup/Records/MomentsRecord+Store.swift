@@ -5,7 +5,8 @@ package import PlaybookRecord
 extension MomentsRecord {
     /// Lists the backups at an address.
     package init(_ source: BackupSource) async throws(BackupProblem) {
-        let (folder, stores) = (try await source.folder(), source.reader.stores)
+        let folder = try await source.folder()
+        let stores = source.reader.stores
         if let note = folder?.noteOnAside { stores.warn(note) }
         var backups: [Snapshot] = []
         let files = folder?.backups ?? [source.address.withoutSlash]

@@ -30,7 +30,8 @@ struct ChangeScan {
         lineages = try await store.lineages(reader)
         let progress = SnapshotProgress()
         progress.expect(lineages.flatMap(segments).reduce(0) { $0 + Int($1.bytes) })
-        var (problems, isAnyRead): ([BackupProblem], Bool) = ([], false)
+        var problems: [BackupProblem] = []
+        var isAnyRead: Bool = false
         try await display.showing("Reading the changes in \(store.address)", progress) {
             () async throws(BackupProblem) in
             for index in lineages.indices {
@@ -69,7 +70,9 @@ struct ChangeScan {
         _ progress: SnapshotProgress,
         _ take: (Event) -> Void
     ) async throws(BackupProblem) -> [BackupProblem] {
-        var (lineage, problems, reached): (Lineage, [BackupProblem], Int64?) = (lineages[index], [], nil)
+        var lineage: Lineage = lineages[index]
+        var problems: [BackupProblem] = []
+        var reached: Int64? = nil
         try await reader.read(segments(of: lineage)) { segment, result throws(BackupProblem) in
             progress.advance(Int(segment.bytes))
             let content: ChangeSegment
@@ -110,9 +113,11 @@ extension KeyChangesRecord {
         since: Timestamp? = nil,
         limit: Int, _ display: any WorkDisplay
     ) async throws(BackupProblem) {
-        var (changes, count): ([Change], Int) = ([], 0)
+        var changes: [Change] = []
+        var count: Int = 0
         // The first of the last changes that belong together.
-        var (first, lineage): (Change?, Int?) = (nil, nil)
+        var first: Change? = nil
+        var lineage: Int? = nil
         let scan = try await ChangeScan(store, reader, of: selection, since: since, display) { index, event in
             guard case .change(let found, let revision, let time) = event, found.written == nil || !onlyDeletions else {
                 return

@@ -30,7 +30,8 @@ struct EarlierIncidents {
         let ends = inside.filter {
             $0.loss.completed == revisions.upperBound || $0.loss.revision == revisions.lowerBound
         }
-        let (areas, kinds) = (Set(ends.map { Incident.area(of: $0.loss.key) }), Set(ends.map(\.loss.isDeletion)))
+        let areas = Set(ends.map { Incident.area(of: $0.loss.key) })
+        let kinds = Set(ends.map(\.loss.isDeletion))
         return ends.isEmpty
             ? nil
             : Incident(
@@ -78,7 +79,8 @@ struct EarlierIncidents {
 
     /// A run ends at a pause, and where a key is hit again.
     private func runs(of requests: [Incident]) -> [Incident] {
-        var (runs, keys): ([[Incident]], Set<[UInt8]>) = ([], [])
+        var runs: [[Incident]] = []
+        var keys: Set<[UInt8]> = []
         for request in requests.reversed() {
             let own = request.events.map(\.loss.key)
             if let next = runs.last?.last, today.areClose(request, next), keys.isDisjoint(with: own),
@@ -117,7 +119,8 @@ struct EarlierIncidents {
     }
 
     private func follows(_ part: Incident, _ last: Incident) -> Bool {
-        let (start, keys) = (part.revisions.lowerBound, [last, part].map { $0.events[0].loss.key })
+        let start = part.revisions.lowerBound
+        let keys = [last, part].map { $0.events[0].loss.key }
         guard Incident.area(of: keys[0]) != Incident.area(of: keys[1]),
             last.events.allSatisfy({ $0.undone ?? .max > start })
         else { return false }

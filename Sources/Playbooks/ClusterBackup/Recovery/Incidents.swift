@@ -62,7 +62,8 @@ struct Incidents {
     /// What a name selects. That does not depend on today's rows, so a printed command keeps its meaning.
     func named(_ name: IncidentName) -> Incident? {
         if let namespace = namespaces.first(where: { $0.name == name }) { return namespace }
-        let (start, end) = (name.revisions.lowerBound, name.revisions.upperBound)
+        let start = name.revisions.lowerBound
+        let end = name.revisions.upperBound
         guard let scope = name.scope else {
             // A script may also have put the name together from the revisions of a row.
             return EarlierIncidents(requests.filter { $0.start <= end }, self).group(name.revisions)
@@ -91,7 +92,8 @@ struct Incidents {
 
     /// Whether at most a minute lies between them; or 1,000 revisions, where no times are known.
     func areClose(_ older: Incident, _ newer: Incident) -> Bool {
-        let (end, start) = (older.revisions.upperBound, newer.revisions.lowerBound)
+        let end = older.revisions.upperBound
+        let start = newer.revisions.lowerBound
         if let ended = stretch.times[end], let began = stretch.times[start] ?? stretch.stored?.time,
             began.since(ended) > Self.pause
         {
@@ -156,7 +158,9 @@ struct Incidents {
 
     /// A run ends at a pause, and where no single state has all of its keys: a key was hit again, restored, or created.
     private func runs(of requests: [Incident]) -> [[Incident]] {
-        var (runs, keys, created): ([[Incident]], Set<[UInt8]>, Int64) = ([], [], 0)
+        var runs: [[Incident]] = []
+        var keys: Set<[UInt8]> = []
+        var created: Int64 = 0
         for request in requests.reversed() {
             let own = request.events.map(\.loss.key)
             if let next = runs.last?.last, areClose(request, next), keys.isDisjoint(with: own),

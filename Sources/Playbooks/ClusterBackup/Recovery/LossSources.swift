@@ -224,7 +224,8 @@ extension LostKeysSearch {
     private func stored(
         in store: ContinuousBackupStore, since: Timestamp?, _ reader: BackupReader, _ display: any WorkDisplay
     ) async throws(StepFailure) -> Stored {
-        var (stretches, owners): ([LossSource.Stretch], [Int]) = ([], [])
+        var stretches: [LossSource.Stretch] = []
+        var owners: [Int] = []
         let scan = try await StepFailure.wrapping { () async throws(BackupProblem) in
             try await ChangeScan(store, reader, of: selection, since: since, display) { lineage, event in
                 switch event {
@@ -249,7 +250,8 @@ extension LostKeysSearch {
             let addresses = [last, rival].map { "\(lineages[$0].histories[0].address)" }
             throw .severalClusters(in: "\(store.address)", addresses[0], addresses[1])
         }
-        var (found, states): ([LossSource.Stretch], [(LossSource.State, Bool)]) = ([], [])
+        var found: [LossSource.Stretch] = []
+        var states: [(LossSource.State, Bool)] = []
         for (index, lineage) in lineages.enumerated() {
             if let own, own != index, lineage.overlaps(lineages[own]) {
                 display.warn("\(lineage.histories[0].address) is ignored: it belongs to another cluster")

@@ -25,7 +25,8 @@ extension LostKeysSearch {
                 entries[index].leftOut = found.isComplete ? .earlier : .other
                 continue
             }
-            let (last, start) = (stretch.history.lastEvent(of: entry.loss.key), chosen.revisions.lowerBound)
+            let last = stretch.history.lastEvent(of: entry.loss.key)
+            let start = chosen.revisions.lowerBound
             let isClose = last.map { incidents.areClose(Incident([$0]), chosen) } == true
             entries[index].leftOut =
                 entry.loss.revision < start
@@ -179,7 +180,8 @@ extension LostKeysSearch {
         let events = Dictionary(incident.events.map { ($0.loss.key, $0) }) { first, _ in first }
         // A request that also overwrites a key without a lease is no heartbeat. Another lease, however, is a new owner.
         let mixed = Set(incident.events.map(\.loss).filter { !$0.isDeletion && $0.lease == 0 }.map(\.revision))
-        var (older, rewritten): ([LostKey], [LostKey]) = ([], [])
+        var older: [LostKey] = []
+        var rewritten: [LostKey] = []
         for index in entries.indices {
             guard let event = events[entries[index].loss.key], event.loss.isDeletion || overwrites else { continue }
             let isAccident = mixed.contains(event.loss.revision) && stretch.history.hasSameLease(event.loss)
@@ -241,7 +243,8 @@ extension LostKeysSearch {
                 + group.filter { $0.name != newest.first?.name }.sorted { $0.events.count > $1.events.count }
         }
         for incident in [chosen].compactMap(\.self) + ordered {
-            let (first, losses) = (stretch.entry(incident.events[0].loss), incident.events.map(\.loss))
+            let first = stretch.entry(incident.events[0].loss)
+            let losses = incident.events.map(\.loss)
             var row = LostKeysRecord.Incident(losses, time: first.times?.lowerBound)
             row.firstRevision = incident.revisions.lowerBound
             row.lastRevision = incident.revisions.upperBound
@@ -299,7 +302,8 @@ extension LostKeysSearch {
         of losses: [KeyHistory.Loss], in origin: LostKey.Origin
     ) async throws(StepFailure) -> [[UInt8]: Int64] {
         let revision = origin.revision ?? 0
-        var (leases, unknown): ([[UInt8]: Int64], Set<[UInt8]>) = ([:], [])
+        var leases: [[UInt8]: Int64] = [:]
+        var unknown: Set<[UInt8]> = []
         for loss in losses {
             if loss.revisions.contains(revision) {
                 leases[loss.key] = loss.lease ?? 0

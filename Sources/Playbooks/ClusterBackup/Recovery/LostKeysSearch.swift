@@ -45,7 +45,9 @@ package struct LostKeysSearch: Sendable {
         var isComplete = false
         /// Whether leases are alive.
         var leases: [Int64: Bool] = [:]
-        var (first, backup, omitted): (Int64?, String?, Int) = (nil, nil, 0)
+        var first: Int64? = nil
+        var backup: String? = nil
+        var omitted: Int = 0
         /// The revisions that the cluster's own history has.
         var own: ClosedRange<Int64>?
         var candidates: [LostKeys.Candidate] = []
@@ -209,7 +211,8 @@ package struct LostKeysSearch: Sendable {
         }
         // All of them had their value until the first one lost it.
         guard let first = unknown.map({ entries[$0] }).min(by: { $0.loss.revision < $1.loss.revision }) else { return }
-        let (keys, revision) = (unknown.map { entries[$0].loss.key }, first.loss.revisions.upperBound)
+        let keys = unknown.map { entries[$0].loss.key }
+        let revision = first.loss.revisions.upperBound
         let leases: [[UInt8]: Int64]
         if first.origin.backup == nil {
             leases = try await pairs(of: keys, at: revision)
@@ -279,7 +282,9 @@ package struct LostKeysSearch: Sendable {
             candidate.revision = state.revision
         }
         candidate.time = opened.time
-        var (hasLoss, reader, lost) = (false, keys.reader, [KeyHistory.Loss]())
+        var hasLoss = false
+        var reader = keys.reader
+        var lost = [KeyHistory.Loss]()
         while let part = try await reader.next() {
             let entries = try await losses(of: part.filter { !found.known.contains($0.key) }, origin)
             if !namesKeys { try await lookUpLeases(of: entries.filter(counts), &found) }

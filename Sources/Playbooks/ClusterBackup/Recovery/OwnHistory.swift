@@ -82,7 +82,8 @@ package struct OwnHistory: Sendable {
 
     /// The first of these revisions that can be read; the last one if none can.
     private func oldestKept(in revisions: ClosedRange<Int64>) async throws(StepFailure) -> Int64 {
-        var (gone, kept) = (revisions.lowerBound - 1, revisions.upperBound)
+        var gone = revisions.lowerBound - 1
+        var kept = revisions.upperBound
         var next = revisions.lowerBound
         while kept - gone > 1 {
             if try await cluster.getIfKept(Self.count([0], at: next)) == nil { gone = next } else { kept = next }
@@ -130,7 +131,8 @@ package struct OwnHistory: Sendable {
     /// The changes of a key, the newest first, as far back as its last loss needs them. A deletion has version 0.
     private func lastChanges(of key: [UInt8], in revisions: ClosedRange<Int64>) async throws(StepFailure) -> [KeyValue]
     {
-        var (changes, revision) = ([KeyValue](), revisions.upperBound)
+        var changes = [KeyValue]()
+        var revision = revisions.upperBound
         while revision >= revisions.lowerBound {
             var request = GetRequest(.key(key))
             request.revision = revision
@@ -157,7 +159,8 @@ package struct OwnHistory: Sendable {
 
     /// The last of these revisions at which a key existed. A key can come and go, so none may be left out.
     private func lastRevision(with key: [UInt8], in revisions: ClosedRange<Int64>) async throws(StepFailure) -> Int64? {
-        var (top, size) = (revisions.upperBound, Int64(128))
+        var top = revisions.upperBound
+        var size = Int64(128)
         while top >= revisions.lowerBound {
             let bottom = max(top - 8 * size + 1, revisions.lowerBound)
             let parts = stride(from: top, through: bottom, by: -Int(size)).map { max($0 - size + 1, bottom)...$0 }
@@ -217,7 +220,8 @@ package struct OwnHistory: Sendable {
     private func watch(
         _ range: KeyRange, _ revisions: ClosedRange<Int64>, _ history: inout KeyHistory
     ) async throws(StepFailure) -> Int64 {
-        let (isWanted, isWhole) = (selection.data, range == .all)
+        let isWanted = selection.data
+        let isWhole = range == .all
         var next = revisions.lowerBound
         do {
             let request = WatchRequest(range, startRevision: next)

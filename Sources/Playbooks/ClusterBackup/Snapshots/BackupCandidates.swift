@@ -50,7 +50,8 @@ struct BackupCandidates {
             guard let index = found.backups.firstIndex(where: { !left.contains($0.path) && $0.taken > time }) else {
                 return nil
             }
-            let (first, earlier) = (found.backups[index], Array(found.backups[(index + 1)...]))
+            let first = found.backups[index]
+            let earlier = Array(found.backups[(index + 1)...])
             // If the first one cannot be read, opening it says why.
             let needed = first.members.isEmpty ? [first] : earlier.prefix(while: \.members.isEmpty)
             if let unknown = needed.first(where: { !examined.contains($0.path) }) {

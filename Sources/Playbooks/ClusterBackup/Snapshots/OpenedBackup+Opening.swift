@@ -45,7 +45,8 @@ extension OpenedBackup {
         file: BackupAddress, named name: String? = nil, choice: Choice? = nil, _ reader: BackupReader,
         _ display: any WorkDisplay
     ) async throws(BackupProblem) -> OpenedBackup {
-        let (name, progress) = (name ?? "\(file)", SnapshotProgress())
+        let name = name ?? "\(file)"
+        let progress = SnapshotProgress()
         let local = try await display.showing("Fetching \(name)", progress) { () async throws(BackupProblem) in
             try await reader.fetch(file, progress)
         }
@@ -77,7 +78,8 @@ extension OpenedBackup {
         {
             ways = try await MomentSearch(followed, source.reader).find(.newest)
         }
-        var (damaged, left): ([BackupProblem], Set<String>) = ([], [])
+        var damaged: [BackupProblem] = []
+        var left: Set<String> = []
         func completed(_ choice: Choice) -> Choice {
             var choice = choice
             choice.doubts.insert(
@@ -143,7 +145,8 @@ extension OpenedBackup {
         from member: MemberView, _ cluster: DirectReader, _ display: any WorkDisplay = NoDisplay(),
         _ progress: @Sendable (RunEvent.Progress) -> Void = { _ in }
     ) async throws(StepFailure) -> OpenedBackup {
-        let (name, size) = ("\(member.reference)", member.status?.dbSize ?? 0)
+        let name = "\(member.reference)"
+        let size = member.status?.dbSize ?? 0
         guard let endpoint = member.endpoint else {
             throw StepFailure(.unreachable, "cannot reach \(name): \(member.healthProblem)")
         }

@@ -32,7 +32,8 @@ final class SnapshotPace: Sendable {
     }
 
     private func isHeldBack(during work: () async -> Void) async -> Bool {
-        let (start, before) = (ContinuousClock.now, state.withLock { Self.total($0) })
+        let start = ContinuousClock.now
+        let before = state.withLock { Self.total($0) }
         await work()
         return (state.withLock { Self.total($0) } - before) * 2 > .now - start
     }

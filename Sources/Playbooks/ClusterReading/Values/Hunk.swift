@@ -7,9 +7,8 @@ struct Hunk {
     static func between<Element: Hashable>(_ old: [Element], _ new: [Element]) -> [Hunk]? {
         // An element that only one list has needs no search, so even a complete rewrite is quick.
         let shared = Set(old).intersection(new)
-        let (left, right) = (
-            old.indices.filter { shared.contains(old[$0]) }, new.indices.filter { shared.contains(new[$0]) }
-        )
+        let left = old.indices.filter { shared.contains(old[$0]) }
+        let right = new.indices.filter { shared.contains(new[$0]) }
         var budget = 2 * (left.count + right.count) + 1_000_000
         // Once everything counts as equal, the search ends. Lists of very different lengths would still take long.
         guard abs(left.count - right.count) <= 2_000 else { return nil }
@@ -18,10 +17,12 @@ struct Hunk {
             return budget < 0 || $0 == $1
         }
         guard budget >= 0 else { return nil }
-        var (keptLeft, keptRight) = (Set(left), Set(right))
+        var keptLeft = Set(left)
+        var keptRight = Set(right)
         for case .remove(let offset, _, _) in changes { keptLeft.remove(left[offset]) }
         for case .insert(let offset, _, _) in changes { keptRight.remove(right[offset]) }
-        var (hunks, next) = ([Hunk](), (0, 0))
+        var hunks = [Hunk]()
+        var next = (0, 0)
         for kept in zip(keptLeft.sorted() + [old.count], keptRight.sorted() + [new.count]) {
             if kept != next { hunks.append(Hunk(old: next.0..<kept.0, new: next.1..<kept.1)) }
             next = (kept.0 + 1, kept.1 + 1)
@@ -41,7 +42,9 @@ struct Hunk {
                     best[row][column] + likeness(one, other), best[row][column + 1], best[row + 1][column])
             }
         }
-        var (old, new, pairs) = (old, new, [(old: Int?, new: Int?)]())
+        var old = old
+        var new = new
+        var pairs = [(old: Int?, new: Int?)]()
         while !old.isEmpty || !new.isEmpty {
             let total = best[old.count][new.count]
             let isRemoved = !old.isEmpty && best[old.count - 1][new.count] == total

@@ -126,12 +126,14 @@ package enum ValueDiff {
         guard let hunks = Hunk.between(old, new) else {
             return ["  ... not compared: \(heads[1])too many lines have changed"]
         }
-        var (shown, next) = ([String](), 0)
+        var shown = [String]()
+        var next = 0
         for (index, hunk) in hunks.enumerated() {
             let start = max(next, hunk.old.lowerBound - context)
             if index > 0, start > next, context > 0 { shown.append("  ...") }
             next = min(hunk.old.upperBound + context, hunks.dropFirst(index + 1).first?.old.lowerBound ?? old.count)
-            let (removed, added) = (old[hunk.old], new[hunk.new])
+            let removed = old[hunk.old]
+            let added = new[hunk.new]
             shown += old[start..<hunk.old.lowerBound].map { "  \(clipped($0))" }
             shown += removed.enumerated().map { "- \(heads[0])\(clipped($1, beside: added.dropFirst($0).first))" }
             shown += added.enumerated().map { "+ \(heads[1])\(clipped($1, beside: removed.dropFirst($0).first))" }
@@ -152,7 +154,8 @@ package enum ValueDiff {
 
     /// About a hundred lines. Long insertions and removals are shortened first, so that they hide no other change.
     private static func limited(_ lines: [String]) -> [String] {
-        var (shown, rest) = ([String](), lines[...])
+        var shown = [String]()
+        var rest = lines[...]
         while let sign = rest.first?.utf8.first, shown.count < 100 {
             let run = rest.prefix { $0.utf8.first == sign }
             let most = lines.count <= 100 || run.count == lines.count ? 100 : 20

@@ -27,7 +27,8 @@ struct UserGrantRole: AuthEdit {
     var usersInQuestion: [String]? { [holding.user] }
 
     func changes(_ seen: AuthSeen) throws(StepFailure) -> [AuthChange] {
-        let (user, role) = (holding.user, holding.role)
+        let user = holding.user
+        let role = holding.role
         let held = try seen.held(by: user)
         try seen.expectRole(role)
         return held.contains(role) ? [] : [.grantRole(role, user: user)]

@@ -174,7 +174,8 @@ struct RecordState: Action {
 
     /// Found by bisection, because not every server shows its metrics.
     private static func oldest(upTo newest: Int64, _ cluster: ClusterReader) async throws(StepFailure) -> Int64 {
-        var (low, high) = (Int64(1), newest)
+        var low = Int64(1)
+        var high = newest
         while low < high {
             let middle = low + (high - low) / 2
             if try await cluster.keeps(revision: middle) { high = middle } else { low = middle + 1 }

@@ -203,7 +203,8 @@ struct MemberAdd: Action {
     }
 
     private func outputs(_ id: UInt64, _ view: ClusterView) -> Outputs {
-        let (own, variables) = (name ?? "NAME", variables(id, view))
+        let own = name ?? "NAME"
+        let variables = variables(id, view)
         var outputs = Outputs()
         outputs.changed = false
         outputs.id = MemberID.format(id)

@@ -161,7 +161,9 @@ struct Restart: Action {
         _ seen: Observation, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         let cluster = executor.reader
-        var (view, rest, names) = (seen.view, seen.targets, [String]())
+        var view = seen.view
+        var rest = seen.targets
+        var names = [String]()
         var leadership = LeaderStability()
         let awaitsPods = await executor.podsCanBeReady(view)
         nonisolated(nonsending) func passGate(after member: MemberView) async throws(StepFailure) {
@@ -195,7 +197,8 @@ struct Restart: Action {
                 continue
             }
             rest.removeAll { $0.id == next.id }
-            let (done, total) = (Int64(names.count), Int64(names.count + rest.count + 1))
+            let done = Int64(names.count)
+            let total = Int64(names.count + rest.count + 1)
             executor.progress(.init(what: "member", done: done, total: total, isBytes: false))
             if next.isWorking, awaitsPods {
                 try await awaitReadiness(of: view.voters.filter { $0.isHealthy && $0.id != next.id }, executor)

@@ -185,7 +185,8 @@ struct RestartWatch: Sendable {
         let command = try await executor.start(words, for: member.name, isBuiltIn: isBuiltIn)
         var end = ContinuousClock.now + limit
         var failed: ContinuousClock.Instant?
-        var (isEnded, mayShutDown) = (false, false)
+        var isEnded = false
+        var mayShutDown = false
         while true {
             // Read first: only a look after the end of the command shows all that it has done.
             let hasEnded = command.status != nil
@@ -198,7 +199,8 @@ struct RestartWatch: Sendable {
                 executor.remark("\(member.name): \(await command.words())")
             }
             // The command cannot be taken back, so a failure to look does not end the wait.
-            var (view, trouble) = (ClusterView?.none, String?.none)
+            var view = ClusterView?.none
+            var trouble = String?.none
             do throws(StepFailure) { view = try await cluster.viewIfReachable(quotas: true, peers: false) } catch {
                 trouble = error.kind == .cancelled ? nil : error.message
             }

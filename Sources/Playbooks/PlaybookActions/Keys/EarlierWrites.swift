@@ -43,7 +43,8 @@ struct EarlierWrites {
         _ pairs: KeyPairs, _ calls: [Int: EarlierIntent], most: Int, _ cluster: ClusterReader
     ) async throws(StepFailure) -> Set<Int> {
         guard !calls.isEmpty else { return [] }
-        var (differing, written): ([(index: Int, exists: Bool)], Set<Int>) = ([], [])
+        var differing: [(index: Int, exists: Bool)] = []
+        var written: Set<Int> = []
         try await cluster.look(for: pairs, most: most) { indexes, found in
             for (index, found) in zip(indexes, found) where calls[index] != nil && found?.value != pairs[index].value {
                 differing.append((index, found != nil))

@@ -124,7 +124,8 @@ struct Export: Action {
         guard !overwrite, let last = earlier.last, last.isOpen || last.isMade else { return .lookAgain }
         guard case .file = BackupAddress(to), storage.encryptFor.isEmpty, !storage.compress else { return .lookAgain }
         let count = await FileThread.shared.run { [to] () -> Int64? in
-            var (file, count) = (KeyFileReader(path: to), Int64(0))
+            var file = KeyFileReader(path: to)
+            var count = Int64(0)
             do { while let pairs = try file.next() { count += Int64(pairs.count) } } catch { return nil }
             return count
         }
@@ -145,7 +146,8 @@ struct Export: Action {
     }
 
     private func write(_ seen: Observation, to file: KeyFileWriter, _ executor: ChangeExecutor) async throws -> Int64 {
-        var (file, pages) = (file, RangeReader(range.range, revision: seen.revision))
+        var file = file
+        var pages = RangeReader(range.range, revision: seen.revision)
         pages.prepare(for: seen.sample)
         var next = try await pages.first(executor.reader)
         let lockKey = executor.reader.lockKey

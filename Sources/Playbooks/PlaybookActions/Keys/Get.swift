@@ -143,7 +143,8 @@ struct Get: Action, ReadsKeys, ReadsAhead, HasMomentaryOutputs {
     }
 
     private func add(_ pairs: ArraySlice<KeyValue>, to seen: inout Observation, _ cluster: ClusterReader) {
-        let (hasValues, usesValues) = (!fields.keysOnly, cluster.usesValues)
+        let hasValues = !fields.keysOnly
+        let usesValues = cluster.usesValues
         for pair in pairs {
             seen.keys.append(KeyText(pair.key).description)
             seen.lastWrite = max(seen.lastWrite, pair.modRevision)

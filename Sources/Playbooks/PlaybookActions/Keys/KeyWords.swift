@@ -20,7 +20,8 @@ package enum KeyWords {
     /// The text for a pair before and after a write. The two texts differ if the pairs do.
     static func change(from found: KeyValue?, to written: KeyValue) -> (before: String?, after: String) {
         guard let found else { return (nil, size(written)) }
-        let (before, after) = (size(found), size(written))
+        let before = size(found)
+        let after = size(written)
         guard before == after, written.value != Placeholder.value else { return (before, after) }
         return (before, found.value == written.value ? "\(after), written again" : "\(after), another value")
     }

@@ -96,7 +96,8 @@ struct KeyWriter {
     func fill(
         with changes: some RandomAccessCollection<KeyChange>, as effect: Effect, isVacant: Bool, inParallel: Bool
     ) async throws(StepFailure) -> Int {
-        var (groups, rest): ([[KeyChange]], _) = ([], changes[...])
+        var groups: [[KeyChange]] = []
+        var rest = changes[...]
         // Large transactions go one by one, so that they do not delay the heartbeats of the leader.
         var bytes = 0
         while groups.count < (inParallel ? Self.mostInFlight : 1), !rest.isEmpty, bytes < Self.largestRequest / 2 {
@@ -141,7 +142,8 @@ struct KeyWriter {
 
     /// As many changes as fit into one request of the default size, but at least one.
     private func fitting(_ changes: some RandomAccessCollection<KeyChange>) -> [KeyChange] {
-        var (some, bytes): ([KeyChange], Int) = ([], 0)
+        var some: [KeyChange] = []
+        var bytes: Int = 0
         for change in changes.prefix(size) {
             bytes += change.bytes
             guard some.isEmpty || bytes <= Self.largestRequest else { break }

@@ -343,7 +343,8 @@ struct Mirror: Action, HasMomentaryOutputs {
         _ seen: MirrorDifference, _ effect: Effect, _ writer: inout MirrorWriter, of total: Int64,
         where isMeant: (MirrorWrite) -> Bool
     ) async throws(StepFailure) {
-        var (copier, done) = (writer, Int64(0))
+        var copier = writer
+        var done = Int64(0)
         do throws(StepFailure) {
             // With a saved plan, a later write of another client must be a conflict, so that it is judged first.
             let pinned = seen.written.isBound ? seen.targetRevision : nil
@@ -369,7 +370,8 @@ struct Mirror: Action, HasMomentaryOutputs {
         guard let follow else { return revision }
         let executor = writer.executor
         let lockKey = executor.reader.lockKey
-        var (last, copier) = (revision, writer)
+        var last = revision
+        var copier = writer
         executor.reader.wait(for: "changes of \(KeyWords.range(source)), for \(follow)")
         try await executor.reader.readingOneSide(in: from) { other throws(StepFailure) in
             var sender = try await Self.count(.key(source.key), other).header.memberID

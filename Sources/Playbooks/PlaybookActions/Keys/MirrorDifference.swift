@@ -148,7 +148,8 @@ struct MirrorComparison {
         difference.written = changedKeys
         difference.deleted = changedKeys
         var digest = PairsDigest()
-        var (part, bytes): ([MirrorWrite], Int) = ([], 0)
+        var part: [MirrorWrite] = []
+        var bytes: Int = 0
         while let (key, original, copy) = try await keys.next() {
             guard key != lockKey, lockKey == nil || original?.key != lockKey else { continue }
             let write =

@@ -91,7 +91,8 @@ struct PairWriter: Sendable {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        var (seen, parts) = (Observation(edits: cluster.edits, keys: cluster.changedKeys), 0)
+        var seen = Observation(edits: cluster.edits, keys: cluster.changedKeys)
+        var parts = 0
         let whole = try await eachComparedPart(cluster) { part in
             parts += 1
             seen.add(part)

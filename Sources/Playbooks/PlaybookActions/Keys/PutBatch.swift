@@ -32,7 +32,8 @@ struct PutBatch: Action, ReadsKeys {
         let keepsExisting = puts.first?.onlyIf == .isAbsent
         guard puts.allSatisfy({ $0.onlyIf == puts.first?.onlyIf }) else { throw .otherConditions }
         // A transaction cannot write a key twice.
-        var (order, requests) = ([[UInt8]](), [[UInt8]: PutRequest]())
+        var order = [[UInt8]]()
+        var requests = [[UInt8]: PutRequest]()
         var documents: [[UInt8]: KeyContent] = [:]
         for fields in puts.map(\.fields) {
             let request = fields.request

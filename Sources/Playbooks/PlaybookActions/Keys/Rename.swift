@@ -140,7 +140,9 @@ struct Rename: Action, ReadsKeys {
         guard seen.count > 0 else {
             return Prediction(outputs: outputs, notes: ["nothing to rename for \(KeyWords.range(old))"])
         }
-        let (from, to, count) = (KeyText(old.key), KeyText(new.key), KeyWords.count(seen.count))
+        let from = KeyText(old.key)
+        let to = KeyText(new.key)
+        let count = KeyWords.count(seen.count)
         var effects =
             key == nil
             ? [
@@ -163,7 +165,8 @@ struct Rename: Action, ReadsKeys {
         _ seen: Found, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard !prediction.effects.isEmpty else { return prediction.outputs }
-        var (writer, renamedCount) = (KeyWriter(executor, batch: batch, what: KeyWords.range(old)), Int64(0))
+        var writer = KeyWriter(executor, batch: batch, what: KeyWords.range(old))
+        var renamedCount = Int64(0)
         if key == nil { executor.beginParts(of: prediction.effects) }
         var pages = RangeReader(old, revision: 0)
         while let page = try await next(&pages, executor.reader) {

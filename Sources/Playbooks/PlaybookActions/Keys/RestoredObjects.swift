@@ -138,7 +138,8 @@ struct RestoredObjects: Sendable {
         guard objects.contains(where: { !$0.facts.clusterAddresses.isEmpty || !$0.facts.nodePorts.isEmpty }) else {
             return
         }
-        var (addresses, ports): ([String: KubernetesName], [UInt64: KubernetesName]) = ([:], [:])
+        var addresses: [String: KubernetesName] = [:]
+        var ports: [UInt64: KubernetesName] = [:]
         var pages = RangeReader(.prefix("\(root)services/specs/"), revision: 0)
         while let pairs = try await pages.next(cluster) {
             for pair in pairs {

@@ -175,8 +175,10 @@ struct Sync: Action, ReadsFiles, ReadsKeys {
         _ seen: SyncChanges, _ prediction: Prediction<Outputs>, through executor: ChangeExecutor
     ) async throws(StepFailure) -> Outputs {
         guard !prediction.effects.isEmpty else { return prediction.outputs }
-        var (writer, done) = (MirrorWriter(executor, batch: batch, what: KeyWords.range(range)), Int64(0))
-        let (revision, total) = (seen.difference.revision, seen.difference.writes + seen.difference.surplus)
+        var writer = MirrorWriter(executor, batch: batch, what: KeyWords.range(range))
+        var done = Int64(0)
+        let revision = seen.difference.revision
+        let total = seen.difference.writes + seen.difference.surplus
         if let writes = seen.writes {
             try await writer.write(writes, as: { $0.map(seen.effect) }, at: revision, &done, of: total)
         } else {

@@ -33,7 +33,9 @@ struct SyncChanges: Sendable {
     var missingLease = MissingLease.fail
 
     private struct Part {
-        var (added, changed, deleted) = (0, 0, 0)
+        var added = 0
+        var changed = 0
+        var deleted = 0
         var sum: Int { added + changed + deleted }
     }
 

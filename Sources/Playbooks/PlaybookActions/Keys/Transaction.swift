@@ -133,7 +133,8 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsPlaceholders 
     }
 
     func predict(_ seen: Observation) throws(StepFailure) -> Prediction<Outputs> {
-        var (effects, edits) = ([Effect](), [ModelEdits.Edit]())
+        var effects = [Effect]()
+        var edits = [ModelEdits.Edit]()
         var wake = TransactionWake()
         let secretKeys = fields.writtenSecrets.keys
         let values = fields.values()

@@ -193,7 +193,8 @@ enum TransactionOverlap: Equatable {
 
         /// Adds the branches of a nested transaction, of which only one runs.
         private mutating func add(_ inner: Txn) -> TransactionOverlap? {
-            var (then, otherwise) = (Writes(), Writes())
+            var then = Writes()
+            var otherwise = Writes()
             if let overlap = then.add(inner.then) ?? otherwise.add(inner.else) { return overlap }
             if let overlap = add(then.puts, besides: []) ?? add(otherwise.puts, besides: then.puts) { return overlap }
             deletions += then.deletions + otherwise.deletions

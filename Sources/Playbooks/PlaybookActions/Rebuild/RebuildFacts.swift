@@ -55,11 +55,13 @@ extension RebuildInspection {
     /// Refuses another member's etcd and a backup that is too new, and warns about what else the table shows.
     func facts(_ checks: [RebuildHost.Reply], _ disks: SurvivingDisks?) async throws(StepFailure) -> RebuildFacts {
         let source = seen.backup == nil ? try disks?.source(named: step.fromMember) : nil
-        var (facts, everything) = (RebuildFacts(checks: checks), GetRequest(.prefix("")))
+        var facts = RebuildFacts(checks: checks)
+        var everything = GetRequest(.prefix(""))
         everything.countOnly = true
         let keys = seen.serves ? try? await reader.get(everything).count : nil
         for (host, check) in zip(seen.layout.hosts, checks) {
-            let (disk, owner) = (disks?.all.first { $0.name == host.name }, check.owner)
+            let disk = disks?.all.first { $0.name == host.name }
+            let owner = check.owner
             let live = seen.view?.members.first {
                 host.isHost(of: DatabaseMember(id: $0.id, name: $0.name, peerURLs: $0.peerURLs))
             }

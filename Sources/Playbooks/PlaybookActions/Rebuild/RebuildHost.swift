@@ -145,7 +145,9 @@ struct RebuildHost: Sendable {
     /// The host with the settings of its member.
     func located(_ script: HostScript, _ reader: ClusterReader) async -> RebuildHost {
         guard script.describes, !reader.isRehearsal else { return self }
-        var (host, remote, script) = (self, RemoteMember(), script)
+        var host = self
+        var remote = RemoteMember()
+        var script = script
         while host.settings == nil, host.failure == nil {
             // Old versions of bash take an empty array for an unset variable.
             script.variables = "data= questions=(- \(CommandWords.line(Array(remote.questions.joined()))))"

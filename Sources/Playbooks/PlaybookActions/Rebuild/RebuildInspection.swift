@@ -30,7 +30,8 @@ final class RebuildInspection: Sendable {
 
     /// Copies the data directories to this host, and compares them.
     func fetch(_ hosts: some Sequence<(RebuildHost, RebuildHost.Reply)>) async throws(StepFailure) -> SurvivingDisks {
-        var (disks, unread) = ([FetchedDisk](), [SurvivingDisks.Unread]())
+        var disks = [FetchedDisk]()
+        var unread = [SurvivingDisks.Unread]()
         for (host, check) in hosts where check.hasData {
             reader.wait(for: "the data of \(host.name)")
             let folder = try ScratchFolder.forRebuild()

@@ -132,7 +132,8 @@ struct RebuildLayout: Sendable {
     private mutating func findStrays(among endpoints: [(host: String, port: Int)], _ old: [DatabaseMember]) {
         let added = hosts.filter { !old.contains(where: $0.isHost) }
         let members = old + added.map { DatabaseMember(id: 0, name: $0.name, peerURLs: $0.peerURLs) }
-        var (rest, unplaced) = (endpoints, unstarted + gone.count { name in !members.contains { $0.name == name } })
+        var rest = endpoints
+        var unplaced = unstarted + gone.count { name in !members.contains { $0.name == name } }
         for member in members {
             let urls = (member.clientURLs + member.peerURLs).compactMap { try? EtcdEndpoint($0) }
             let exact = rest.firstIndex { one in urls.contains { $0.host == one.host && $0.port == one.port } }

@@ -82,7 +82,8 @@ struct RebuildProof: Sendable {
         for hash in await concurrently(endpoints, { await hash(at: $0) }) { hashes.append(try hash.get()) }
         let keys = hashes.contains(nil) ? try await countKeys() : proof.keys
         let members = Set(try await client.members().map(\.id))
-        let (users, leases) = (try await client.users().count, try await client.leases().count)
+        let users = try await client.users().count
+        let leases = try await client.leases().count
         let revision = try await client.status(of: endpoints[0]).header.revision
         return Found(
             members: members, hashes: hashes, keys: keys, users: users, leases: leases,
@@ -139,9 +140,11 @@ struct RebuildProof: Sendable {
     private func awaitMembers(of cluster: RestoredCluster) async throws(StepFailure) -> [EtcdEndpoint] {
         let end = ContinuousClock.now + run.limit
         // An etcd that fails to start never responds, so its host is asked from time to time.
-        var (nextCheck, idle) = (ContinuousClock.now + Self.timeToStart, [String]())
+        var nextCheck = ContinuousClock.now + Self.timeToStart
+        var idle = [String]()
         var stopAt: ContinuousClock.Instant?
-        var (candidates, found) = (Set(client.endpoints), [UInt64: EtcdEndpoint]())
+        var candidates = Set(client.endpoints)
+        var found = [UInt64: EtcdEndpoint]()
         if let model = client.endpoints.first, model.socketPath == nil {
             candidates.formUnion(hosts.map { EtcdEndpoint(usesTLS: model.usesTLS, host: $0.address, port: model.port) })
         }

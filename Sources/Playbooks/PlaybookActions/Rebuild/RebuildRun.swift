@@ -67,7 +67,8 @@ struct RebuildRun: Sendable {
 
     private func switchAll() async throws(StepFailure) -> RebuildWork.Proof {
         let start = ContinuousClock.now
-        var (layout, script) = (seen.layout, seen.script)
+        var layout = seen.layout
+        var script = seen.script
         let proof = if let proof = layout.proof { proof } else { try await prepare() }
         layout.proof = proof
         script.cluster = proof.cluster

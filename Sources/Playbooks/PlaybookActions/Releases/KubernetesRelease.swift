@@ -18,7 +18,8 @@ package struct KubernetesRelease: Sendable, Hashable {
             separator: ".", omittingEmptySubsequences: false)
         let numbers = parts.compactMap { UInt16($0) }
         guard (2...3).contains(parts.count), numbers.count == parts.count, parts[0] == "1" else { return nil }
-        let (name, patch) = ("1.\(parts[1])", numbers.dropFirst(2).first ?? .max)
+        let name = "1.\(parts[1])"
+        let patch = numbers.dropFirst(2).first ?? .max
         let early = Self.earlyReleases[name].flatMap { patch < $0.beforePatch ? $0.etcd : nil }
         guard let etcd = (early ?? Self.releases[name]).flatMap({ TargetRelease($0) }) else { return nil }
         self.name = name

@@ -90,7 +90,8 @@ struct DeleteV2: Action {
         let left = seen.pairs.filter { $0.step == .write || ($0.step == .conflict && !evenIfDifferent) }
         if let first = left.first { throw .notCopied(first, left.count) }
         var prediction = Prediction<Outputs>()
-        let (keys, directories) = (seen.contents.keys.count, seen.contents.directories.count)
+        let keys = seen.contents.keys.count
+        let directories = seen.contents.directories.count
         if keys + directories > 0 {
             let words =
                 "\(KeyWords.count(Int64(keys))), \(directories == 1 ? "1 directory" : "\(directories) directories")"

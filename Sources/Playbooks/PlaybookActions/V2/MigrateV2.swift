@@ -143,7 +143,8 @@ struct MigrateV2: Action {
     }
 
     private func contents(_ seen: Observation, where isMeant: (MigrationStep) -> Bool) -> Effect.Contents {
-        var (keys, newest) = (seen.keys, Int64(0))
+        var keys = seen.keys
+        var newest = Int64(0)
         for pair in seen.pairs where isMeant(pair.step) {
             let end = pair.key?.end.map { Timestamp.now().adding(ContinuousClock.now.duration(to: $0)) }
             keys.add(
@@ -349,7 +350,8 @@ struct MigrationWriter {
             }
             rest = rest.dropFirst(chunk.count)
             guard isLong else { continue }
-            let (all, done) = (Int64(keys.count), Int64(keys.count - rest.count))
+            let all = Int64(keys.count)
+            let done = Int64(keys.count - rest.count)
             executor.progress(.init(what: "keys", done: done, total: all, isBytes: false))
         }
     }
@@ -394,7 +396,8 @@ struct MigrationWriter {
     }
 
     private static func operations(_ pair: MigrationPair, lease: Int64) -> [Txn.Operation] {
-        let (path, mark) = (Array(pair.path.utf8), MigrationMark.key(of: pair.path))
+        let path = Array(pair.path.utf8)
+        let mark = MigrationMark.key(of: pair.path)
         guard let key = pair.key else {
             return [.delete(DeleteRequest(.key(path))), .delete(DeleteRequest(.key(mark)))]
         }

@@ -33,7 +33,9 @@ enum MigrationState {
     static func look(
         _ keys: [(path: String, key: V2Key?)], _ cluster: ClusterReader
     ) async throws(StepFailure) -> [MigrationPair] {
-        var (pairs, rest, size) = ([MigrationPair](), keys[...], 60)
+        var pairs = [MigrationPair]()
+        var rest = keys[...]
+        var size = 60
         pairs.reserveCapacity(keys.count)
         while !rest.isEmpty {
             let chunk = rest.prefix(size)
@@ -63,7 +65,8 @@ enum MigrationState {
     /// The paths of all keys that were copied.
     static func marked(_ cluster: ClusterReader) async throws(StepFailure) -> [String] {
         let all = KeyRange.prefix(Array((MigrationMark.prefix + "/").utf8))
-        var (paths, next) = ([String](), all.key)
+        var paths = [String]()
+        var next = all.key
         while true {
             var request = GetRequest(.range(next, all.rangeEnd))
             request.keysOnly = true

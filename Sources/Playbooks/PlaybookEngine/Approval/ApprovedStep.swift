@@ -51,7 +51,8 @@ struct ApprovedStep: Sendable {
 
     /// Adds one iteration from a saved plan.
     mutating func add(step index: Int, of saved: SavedPlan) {
-        let (step, review) = (saved.plan.steps[index], saved.review?.steps[index])
+        let step = saved.plan.steps[index]
+        let review = saved.review?.steps[index]
         members = Set(saved.plan.cluster?.members.map(\.id) ?? [])
         // Version 1 planned each step on the cluster as it was before the run.
         if step.status == .may || saved.savedPlan == 1 { leeway = max(leeway, .writes) }
@@ -129,7 +130,8 @@ struct ApprovedStep: Sendable {
 
     /// Whether both are the same kind of change to the same thing.
     private func concerns(_ approved: ApprovedEffect, _ part: ChangedKeys.Entry?, _ effect: Effect) -> Bool {
-        let (listed, isSameWay) = (approved.record.change, approved.deletes == (effect.after == nil))
+        let listed = approved.record.change
+        let isSameWay = approved.deletes == (effect.after == nil)
         if let range = effect.change.keyRange {
             return isSameWay && listed.keyRange?.covers(part.map { .key($0.key) } ?? range) == true
         }
@@ -182,7 +184,8 @@ extension ApprovedEffect {
             return new.isEmpty ? nil : "the reviewed change did not have \(new.prefix(5).joined(separator: ", "))"
         }
         guard isBeforeRun, effect.change.facts.settled == nil else { return nil }
-        let (was, now) = (Effect(record).ends, Placeholder.shown(effect.ends))
+        let was = Effect(record).ends
+        let now = Placeholder.shown(effect.ends)
         // Version 1 has only the words. Those for a member have changed, and guards judge its state.
         let isSame =
             record.facts.map { $0.text == effect.digestOfFacts } ?? (was == now || effect.change.facts.pinned != nil)

@@ -126,7 +126,8 @@ private struct ResultSearch {
     private func lacking(_ keys: Set<String>, of effect: ApprovedEffect, in range: KeyRange) async throws(StepFailure)
         -> Set<String>
     {
-        var (pages, found) = (RangePages(range, revision: 0, targetBytes: 2 << 20), Set<String>())
+        var pages = RangePages(range, revision: 0, targetBytes: 2 << 20)
+        var found = Set<String>()
         while found.count < keys.count, var request = pages.request {
             request.keysOnly = effect.deletes
             for pair in pages.take(try await cluster.get(request)) {
@@ -218,7 +219,8 @@ private struct ResultSearch {
 
     private func showsAccess(_ effect: ApprovedEffect) async throws(StepFailure) -> Bool {
         guard !hasBegun else { return true }
-        var (users, roles) = ([String](), [String]())
+        var users = [String]()
+        var roles = [String]()
         if case .auth(.user(let name)) = effect.record.change { users = [name] }
         if case .auth(.role(let name)) = effect.record.change { roles = [name] }
         let creates = (users.map { "user:\($0)" } + roles.map { "role:\($0)" }).contains(effect.record.id)

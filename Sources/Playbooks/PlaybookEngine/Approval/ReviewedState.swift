@@ -34,7 +34,8 @@ final class ReviewedState: Sendable {
     init?(_ saved: SavedPlan, _ steps: [Int: ApprovedStep], _ history: ParsedJournal?) {
         let ofEffects = saved.plan.steps.flatMap(\.effects).compactMap(\.reviewedRevision).max()
         guard let revision = saved.review?.revision ?? ofEffects else { return nil }
-        var (planned, known) = ([String: Int](), Known(access: saved.review.map { Set($0.access) }))
+        var planned = [String: Int]()
+        var known = Known(access: saved.review.map { Set($0.access) })
         var bound: [Int: Set<Change>] = [:]
         for (number, step) in steps {
             for effect in step.effects where !effect.deletes {
@@ -177,7 +178,8 @@ final class ReviewedState: Sendable {
     }
 
     private func event(of pair: KeyValue, _ cluster: ClusterReader) async throws(StepFailure) -> String? {
-        let (name, value) = (cluster.reviewedName(pair.key), ReviewDigest.ofValue(pair.value))
+        let name = cluster.reviewedName(pair.key)
+        let value = ReviewDigest.ofValue(pair.value)
         let digest = ReviewDigest.of(pair.key, value: value)
         let isOwn = known.withLock {
             $0.pairs.contains(digest) || pair.modRevision > $0.start && $0.keys.contains(pair.key)

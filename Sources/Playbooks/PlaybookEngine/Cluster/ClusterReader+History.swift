@@ -39,7 +39,9 @@ extension ClusterReader {
         _ key: [UInt8], _ revisions: ClosedRange<Int64>, _ fits: (KeyValue) -> Bool
     ) async throws(StepFailure) -> KeyValue? {
         // A write that was applied is usually among the first revisions.
-        var (next, size, most) = (revisions.lowerBound, Int64(4), Int64(128))
+        var next = revisions.lowerBound
+        var size = Int64(4)
+        var most = Int64(128)
         while next <= revisions.upperBound {
             let some = next...min(next + size - 1, revisions.upperBound)
             let reads = some.map { Txn.Operation.get(Self.request(.key(key), at: $0)) }
@@ -84,7 +86,8 @@ extension ClusterReader {
         let now = try await oldKey(at: 0)
         guard now.keyValues.isEmpty else { return .kept }
         do throws(StepFailure) {
-            var (with, without) = (seen, now.header.revision)
+            var with = seen
+            var without = now.header.revision
             while without - with > 1 {
                 let middle = with + (without - with) / 2
                 if try await oldKey(at: middle).keyValues.isEmpty { without = middle } else { with = middle }

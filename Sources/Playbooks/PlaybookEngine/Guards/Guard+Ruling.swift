@@ -133,7 +133,8 @@ extension Guard {
     private static func leavesQuorum(
         _ view: ClusterView, _ unhealthy: String, to purpose: String
     ) -> (GuardVerdict.Ruling, String) {
-        let (working, quorum) = (view.voters.count(where: \.isWorking), (view.voters.count + 1) / 2 + 1)
+        let working = view.voters.count(where: \.isWorking)
+        let quorum = (view.voters.count + 1) / 2 + 1
         let detail = "\(unhealthy); \(working) voters available, \(quorum) required \(purpose)"
         return working >= quorum
             ? (.warns, detail) : (.refuses, detail + ": wait until it is back, or remove it if it is gone for good")

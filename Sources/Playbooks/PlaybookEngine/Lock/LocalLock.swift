@@ -58,7 +58,8 @@ final class LocalLock: Sendable {
     }
 
     private static func isStill(_ descriptor: Int32, at path: String) -> Bool {
-        var (opened, there) = (stat(), stat())
+        var opened = stat()
+        var there = stat()
         return fstat(descriptor, &opened) == 0 && lstat(path, &there) == 0 && opened.st_ino == there.st_ino
             && opened.st_dev == there.st_dev
     }

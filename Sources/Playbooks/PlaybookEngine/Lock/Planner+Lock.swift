@@ -10,7 +10,8 @@ extension Planner {
     package static func plan(_ setting: RunSetting, waitingForLock timeout: PlaybookDuration?) async -> Plan {
         guard let timeout, setting.locking.isLocked, let client = setting.client else { return await plan(setting) }
         let key = LockKey(setting.playbook.lock.key, client)
-        var (waited, hasRetried) = (Duration.zero, false)
+        var waited = Duration.zero
+        var hasRetried = false
         while true {
             var plan = await plan(setting)
             plan.waitedForLock = waited

@@ -57,7 +57,8 @@ package struct ModelEdits: Sendable, Equatable {
         all.append(edit)
         bytes += edit.bytes
         if case .everything = extent, all.count > 1_000 || bytes > 8 << 20 {
-            let (ranges, before) = (readLater(), all)
+            let ranges = readLater()
+            let before = all
             all = []
             bytes = 0
             extent = ranges.isEmpty ? .nothing : .ranges(ranges)

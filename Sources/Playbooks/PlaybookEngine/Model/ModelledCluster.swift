@@ -164,8 +164,10 @@ final class ModelledCluster: ClusterSource {
         let limit = request.countOnly ? 0 : request.limit == 0 ? Int.max : Int(clamping: request.limit)
         let entries = model.keys.entries(in: request.range)
         var own = entries.compactMap(\.pair)
-        var (pairs, count) = ([KeyValue](), Int64(own.count - entries.count(where: \.hidesBase)))
-        var (page, header) = (request, ResponseHeader?.none)
+        var pairs = [KeyValue]()
+        var count = Int64(own.count - entries.count(where: \.hidesBase))
+        var page = request
+        var header = ResponseHeader?.none
         // etcd 3.7 omits the leases together with the values. A recorded state has the leases, but no values.
         if needsLeases, !(base is RecordedCluster) { page.keysOnly = false }
         for part in model.keys.remainder(of: request.range) {
@@ -217,7 +219,8 @@ final class ModelledCluster: ClusterSource {
         }
         let operations = succeeded ? txn.then : txn.else
         let together = try await base.evaluate(Txn(then: operations.filter(isLeftToBase)), over: ranges)
-        var (answers, responses) = (together.responses[...], [TxnResponse.OperationResponse]())
+        var answers = together.responses[...]
+        var responses = [TxnResponse.OperationResponse]()
         for operation in operations {
             switch operation {
             case _ where isLeftToBase(operation): responses += answers.popFirst().map { [$0] } ?? []

@@ -78,7 +78,8 @@ extension RecordedState {
 
     private static func key(_ item: StateField) throws(StepFailure) -> Key {
         let item = try item.having(["key", "size", "sha256", "created", "modified", "version", "lease"])
-        let (size, digest) = (try item.need("size"), try item.need("sha256"))
+        let size = try item.need("size")
+        let digest = try item.need("sha256")
         guard try size.size <= 256 << 20 else { throw size.mistake("exceeds the maximum size of an etcd value") }
         guard try digest.text.utf8.count == 64, try digest.text.allSatisfy(\.isHexDigit) else {
             throw digest.mistake("must have 64 hexadecimal digits")
@@ -155,7 +156,8 @@ extension RecordedState {
         if state != .up { member.problem = try item["problem"]?.text }
         guard [.up, .unhealthy].contains(state) else { return member }
         member.endpoint = try item.need("endpoint").read("a URL") { try? EtcdEndpoint($0) }
-        let (index, lag) = (UInt64(try top.need("raft-index").count), UInt64(try item["lag"]?.count ?? 0))
+        let index = UInt64(try top.need("raft-index").count)
+        let lag = UInt64(try item["lag"]?.count ?? 0)
         var status = MemberStatus(
             version: try item.need("release").text, revision: revision, dbSize: try item.need("db-size").size,
             dbSizeInUse: try item.need("db-size-in-use").size, leader: 0, raftIndex: max(index, lag),
@@ -279,7 +281,8 @@ private struct StateField {
                 let digits = text.dropFirst(4).compactMap(\.hexDigitValue)
                 guard digits.count == text.count - 4, digits.count.isMultiple(of: 2) else { return nil }
                 return stride(from: 0, to: digits.count, by: 2).map { (index: Int) -> UInt8 in
-                    let (high, low): (Int, Int) = (digits[index], digits[index + 1])
+                    let high: Int = digits[index]
+                    let low: Int = digits[index + 1]
                     return UInt8(high * 16 + low)
                 }
             }

@@ -72,7 +72,8 @@ extension RecordedState {
         }
         let roles = access.roles.sorted { $0.key < $1.key }.map { name, permissions -> JSONValue in
             let list = permissions.map { permission -> JSONValue in
-                let (range, isPrefix) = (permission.range, permission.range == .prefix(permission.range.key))
+                let range = permission.range
+                let isPrefix = permission.range == .prefix(permission.range.key)
                 return .of([
                     "permission": .string("\(permission.kind)".lowercased()),
                     isPrefix ? "prefix" : "key": .key(range.key),

@@ -64,7 +64,8 @@ package struct RecordedState: Sendable, Equatable {
     /// The keys of a range; nil if the state does not cover all of it.
     func keys(in range: KeyRange) -> ArraySlice<Key>? {
         guard prefixes.contains(where: { KeyRange.prefix($0).covers(range) }) else { return nil }
-        var (low, high) = (0, keys.count)
+        var low = 0
+        var high = keys.count
         while low < high {
             let middle = (low + high) / 2
             if keys[middle].pair.key.lexicographicallyPrecedes(range.key) { low = middle + 1 } else { high = middle }

@@ -22,7 +22,8 @@ extension Planner {
             return outcome
         }
         guard rules.isOn, rules.users[user]?.contains("root") != true else { return outcome }
-        let (changes, reads) = (ready.effects.map(\.change), action.reads.filter { !$0.isFile })
+        let changes = ready.effects.map(\.change)
+        let reads = action.reads.filter { !$0.isFile }
         // A step that finds its keys in a file names all keys, and an effect on a range may change only some.
         let read = reads.filter { $0 != .keys([], end: [0]) }.compactMap(\.keyRange)
         let written = ready.effects.filter { $0.contents.keys == nil || $0.change.singleKey != nil }.compactMap(

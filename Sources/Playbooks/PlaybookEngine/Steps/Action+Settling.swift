@@ -74,7 +74,8 @@ extension Action {
         guard effects.contains(where: \.isOfAuth) else { return }
         var context = context
         context.client = context.overview ?? context.client
-        let (client, reader) = (context.client, ClusterReader(context))
+        let client = context.client
+        let reader = ClusterReader(context)
         if effects.contains(where: \.turnsAuthOn), let login = (self as? any SetsPasswords)?.loginAfterwards,
             (try? await reader.authIsOn()) == true,
             let password = try? await reader.secret(login.password).revealText()

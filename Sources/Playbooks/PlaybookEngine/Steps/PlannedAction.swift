@@ -94,7 +94,8 @@ extension Action {
 
     private func attempt(in context: StepContext, from plan: ActionPlan<Self>?) async -> StepResult {
         var result = StepResult()
-        var (isBegun, isDone) = (false, false)
+        var isBegun = false
+        var isDone = false
         defer {
             if isBegun {
                 context.review.approval?.state?.add(result.effects, hadConflict: result.failure?.kind == .conflict)

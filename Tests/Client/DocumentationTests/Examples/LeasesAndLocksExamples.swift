@@ -110,7 +110,8 @@ extension Examples {
     @Test("A leader stops its work when it is deposed, campaigns again, and shuts down, as a standby does")
     func elections() async throws {
         try await Self.onCluster { _, client in
-            let (terms, logger) = (Terms(), Logger(label: "reporter"))
+            let terms = Terms()
+            let logger = Logger(label: "reporter")
             @Sendable func report(fencedBy revision: Int64) async throws {
                 terms.working.withLock { _ = $0.insert(revision) }
                 defer { terms.working.withLock { _ = $0.remove(revision) } }

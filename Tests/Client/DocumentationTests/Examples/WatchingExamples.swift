@@ -55,7 +55,8 @@ extension Examples {
         try await Self.onCluster { endpoint, client in
             let proxy = try FaultProxy(to: endpoint)
             defer { proxy.stop() }
-            let (services, url) = (Services(), proxy.url)
+            let services = Services()
+            let url = proxy.url
             for name in ["gone", "kept", "changed"] { try await client.put("services/\(name)", "1") }
             let following = Task {
                 try await withEtcdClient(EtcdConfiguration(url: url)) { client in try await services.run(client) }

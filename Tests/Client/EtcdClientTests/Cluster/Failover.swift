@@ -218,7 +218,8 @@ extension ChangingClusters {
         func movesStreams(isShared: Bool) async throws {
             try await TestCluster.alone(.lane) { cluster in
                 let key = OnClusters.uniquePrefix()
-                let (old, new) = (try FaultProxy(to: cluster.endpoints[0]), try FaultProxy(to: cluster.endpoints[1]))
+                let old = try FaultProxy(to: cluster.endpoints[0])
+                let new = try FaultProxy(to: cluster.endpoints[1])
                 defer {
                     old.stop()
                     new.stop()

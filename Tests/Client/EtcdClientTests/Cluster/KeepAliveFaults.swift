@@ -28,7 +28,8 @@ extension LeasesOnClusters {
         func stopped(isLeader: Bool) async throws {
             // It takes as long as leases live: over the gateway, where a renewal is a call, one release tells enough.
             try await TestCluster.alone(.lane) { cluster in
-                let (leader, follower) = (try await cluster.leader(), try await cluster.followers()[0])
+                let leader = try await cluster.leader()
+                let follower = try await cluster.followers()[0]
                 // The stream goes to the follower in both cases.
                 let stopped = isLeader ? leader : follower
                 do {

@@ -141,7 +141,8 @@ extension ChangingClusters {
                 #expect(client.endpointStates.map(\.isLearner).filter(\.self).count == 1)
                 var stale = GetRequest(key: "a")
                 stale.serializable = true
-                var (askedByChoice, askedForStale): (Set<UInt64>, Set<UInt64>) = ([], [])
+                var askedByChoice: Set<UInt64> = []
+                var askedForStale: Set<UInt64> = []
                 for _ in 0..<6 {
                     askedByChoice.insert(try await client.get(GetRequest(key: "a")).header.memberID)
                     askedForStale.insert(try await client.get(stale).header.memberID)

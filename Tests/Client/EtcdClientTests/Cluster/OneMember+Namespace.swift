@@ -8,7 +8,8 @@ extension OnClusters.OneMember {
     func namespaces() async throws {
         try await OnClusters.withClient(of: .lane) { client in
             let prefix = OnClusters.uniquePrefix()
-            let (inside, other) = (client.namespaced(prefix), client.namespaced(prefix.dropLast() + "0"))
+            let inside = client.namespaced(prefix)
+            let other = client.namespaced(prefix.dropLast() + "0")
             try await other.put(PutRequest(key: "a", value: "other"))
             let lease = try await inside.leaseGrant(ttl: 60).id
             let first = try await inside.put(PutRequest(key: "a", value: "1", lease: lease)).header.revision
@@ -29,7 +30,8 @@ extension OnClusters.OneMember {
             #expect(try await client.get(GetRequest(.prefix(prefix))).keyValues.map(\.keyText).contains(prefix + "a"))
             #expect(try await inside.leaseTimeToLive(lease, keys: true).keys == [[UInt8]("a".utf8)])
             try await inside.watch(WatchRequest(.all, startRevision: first)) { watch in
-                let (one, two) = (try await watch.next(), try await watch.next())
+                let one = try await watch.next()
+                let two = try await watch.next()
                 #expect((one.events + two.events).map(\.keyValue.keyText) == ["a", "b"])
             }
             let deleted = try await inside.delete(DeleteRequest(.all))

@@ -66,7 +66,8 @@ extension ChangingClusters {
                 group.addTask { await keepAlive(client) }
                 for worker in 1...4 {
                     group.addTask {
-                        var (number, done) = (0, 0)
+                        var number = 0
+                        var done = 0
                         while !Task.isCancelled {
                             number += 1
                             let put = PutRequest(key: "\(base)\(worker)/\(number)", value: "x")
@@ -115,7 +116,9 @@ private final class Marker: Sendable {
 /// Counts the attempts of a client: started, ended, and not released yet.
 private final class AttemptCounts: EtcdInterceptor {
     private struct State {
-        var (begun, ended, held) = (0, 0, 0)
+        var begun = 0
+        var ended = 0
+        var held = 0
     }
 
     private final class Attempt: EtcdAttemptObserver {

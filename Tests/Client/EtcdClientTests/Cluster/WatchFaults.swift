@@ -131,7 +131,8 @@ extension StreamsOnClusters {
     struct OtherCluster {
         @Test("A watch ends with an error that says so")
         func replaced() async throws {
-            let (old, new) = (try TestCluster.of(.lane), try TestCluster.of(.v35))
+            let old = try TestCluster.of(.lane)
+            let new = try TestCluster.of(.v35)
             let proxy = try FaultProxy(to: old.endpoints[0])
             defer { proxy.stop() }
             try await OnClusters.withClient([proxy.url]) { client in
@@ -161,7 +162,8 @@ extension StreamsOnClusters {
         func resumes() async throws {
             try await TestCluster.alone(.lane) { cluster in
                 let proxy = try FaultProxy(to: cluster.endpoints[0])
-                let (key, other) = (OnClusters.uniquePrefix(), OnClusters.uniquePrefix())
+                let key = OnClusters.uniquePrefix()
+                let other = OnClusters.uniquePrefix()
                 try await OnClusters.withClient(of: .lane) { writer in
                     try await OnClusters.withClient([proxy.url]) { client in
                         let request = WatchRequest(.key(key), progressNotify: true, createdNotify: true)

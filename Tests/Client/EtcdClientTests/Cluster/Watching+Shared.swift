@@ -182,7 +182,8 @@ extension OnClusters.Watching {
             let member = try TestCluster.of(.lane).members[0]
             let value = [UInt8](repeating: 1, count: 200_000)
             try await Self.withWatches(2, of: prefix, client) { watches in
-                let (slow, quick) = (watches[0], watches[1])
+                let slow = watches[0]
+                let quick = watches[1]
                 var last: Int64 = 0
                 var first: Int64 = 0
                 for number in 0..<60 {
@@ -206,7 +207,8 @@ extension OnClusters.Watching {
     func slowAmidAnswer(hasNeighbour: Bool) async throws {
         let streams = WatchStreams()
         try await withWatched(.lane, configure: streams.limit) { client, proxy, prefix in
-            let (count, size) = (50, 1_000_000)
+            let count = 50
+            let size = 1_000_000
             let bytes = count * size * (TestWireFormat.isGateway ? 4 : 3) / 3
             let key = [UInt8]((prefix + "/large").utf8)
             let first = try await OnClusters.withClient(of: .lane) { writer in

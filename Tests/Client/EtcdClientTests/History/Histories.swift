@@ -22,7 +22,8 @@ extension StreamsOnClusters {
             let run = try HistoryRun(
                 TestCluster.current, seed: Self.seed, time: .seconds(Int64(clamping: Self.seconds)))
             let result = try await run.run()
-            let (expected, notes) = (result.expected, result.notes)
+            let expected = result.expected
+            let notes = result.notes
             print(
                 "Histories: \(expected.count) revisions, \(notes.acknowledged.count) acknowledged calls, \(notes.unknown) "
                     + "unknown, \(notes.increments) increments, \(notes.unknownIncrements) unknown, \(notes.faults)")

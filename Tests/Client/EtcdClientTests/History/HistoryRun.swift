@@ -89,7 +89,8 @@ struct HistoryRun: Sendable {
     private func collect(
         _ group: inout ThrowingTaskGroup<Part, any Error>, _ observer: EtcdClient
     ) async throws -> Result {
-        var (told, expected): ([Int: [RevisionChange]], [RevisionChange]) = ([:], [])
+        var told: [Int: [RevisionChange]] = [:]
+        var expected: [RevisionChange] = []
         for try await part in group {
             switch part {
             case .told(let index, let changes): told[index] = changes
@@ -133,7 +134,8 @@ struct HistoryRun: Sendable {
         _ client: EtcdClient, from base: Int64, until end: LastRevision
     ) async throws -> [RevisionChange] {
         var changes: [RevisionChange] = []
-        var (before, next): ([String: KeyValue], Int64) = ([:], base)
+        var before: [String: KeyValue] = [:]
+        var next: Int64 = base
         while true {
             let newest = try await persistently { try await client.get(GetRequest(key: counter)).header.revision }
             let last = end.value

@@ -41,7 +41,8 @@ struct InterceptorTests {
             if seen.host == "a" { throw .refusedConnection }
             return nil
         }
-        let (first, second) = (Recorder("first"), Recorder("second"))
+        let first = Recorder("first")
+        let second = Recorder("second")
         let client = try transport.client("a", "b") { $0.interceptors = [first, Blind(), second] }
         try await client.put(PutRequest(key: "a", value: "1"))
         let expected = [

@@ -13,7 +13,8 @@ struct NothingReachableTests {
         configuration.requestTimeout = .manyHours
         try await withEtcdClient(configuration) { client in
             try await eventually("a call that costs little") {
-                let (start, before) = (ContinuousClock.now, Self.engineSeconds())
+                let start = ContinuousClock.now
+                let before = Self.engineSeconds()
                 let error = await OnClusters.failure {
                     try await client.put(PutRequest(key: "a", value: "x"), options: .timeout(.seconds(10)))
                 }

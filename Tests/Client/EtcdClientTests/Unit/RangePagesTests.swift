@@ -32,7 +32,10 @@ struct RangePagesTests {
     private func read(
         _ pages: RangePages, of keys: [[UInt8]]
     ) -> (read: [[UInt8]], requests: Int, visited: Int) {
-        var (pages, read, requests, visited) = (pages, [[UInt8]](), 0, 0)
+        var pages = pages
+        var read = [[UInt8]]()
+        var requests = 0
+        var visited = 0
         while let request = pages.request {
             let first = keys.partition { !$0.lexicographicallyPrecedes(request.range.key) }
             let last =
@@ -92,7 +95,8 @@ struct RangePagesTests {
 extension [[UInt8]] {
     /// The place of the first key for which this is true; it is for all after that.
     fileprivate func partition(_ isAfter: ([UInt8]) -> Bool) -> Int {
-        var (low, high) = (0, count)
+        var low = 0
+        var high = count
         while low < high {
             let middle = (low + high) / 2
             if isAfter(self[middle]) { high = middle } else { low = middle + 1 }

@@ -91,7 +91,8 @@ struct StrangeStreamTests {
         let transport = ScriptedStreams(.createAndBreak, .page(.refused), .page(.unknown), .serve)
         try await Self.withClient(transport) { client in
             try await client.watch(WatchRequest(.all, createdNotify: true), options: Self.limit) { watch in
-                let (created, change) = (try await watch.next(), try await watch.next())
+                let created = try await watch.next()
+                let change = try await watch.next()
                 #expect(created.isCreated && change.revision == 6)
             }
         }

@@ -152,7 +152,8 @@ struct WatchStateTests {
         let message = Self.events(3, 3, 4, 5)
         var last = LastUpdates()
         for start in [Int64(1), 3, 4, 2, 6, 5] {
-            var (state, alone) = (WatchState(startRevision: start), WatchState(startRevision: start))
+            var state = WatchState(startRevision: start)
+            var alone = WatchState(startRevision: start)
             #expect(try state.take(message, &last) == alone.take(message))
             #expect(state.start == alone.start)
         }

@@ -39,7 +39,8 @@ extension Command {
             }
             try await save("many.db", isEncrypted ? recipient : "compress=true")
             let now = Int(Date().timeIntervalSince1970)
-            let (earlier, newest) = ("prod/etcd-\(now - 90_000).db", "prod/etcd-\(now - 3600).db")
+            let earlier = "prod/etcd-\(now - 90_000).db"
+            let newest = "prod/etcd-\(now - 3600).db"
             server.put(earlier, try bytes(of: "many.db"))
             server.put(newest, try bytes(of: "few.db"))
             let flags = ["s3://backups/prod", "--decrypt-with", "age.key"]
@@ -154,7 +155,8 @@ extension Command {
     struct StalledStore {
         @Test("A defragmentation ends meanwhile, with room in TMPDIR and without")
         func defragmentation() async throws {
-            let (folder, cluster) = (try PlaybookFolder(), try TestCluster.current)
+            let folder = try PlaybookFolder()
+            let cluster = try TestCluster.current
             try await withEtcdClient(cluster.clientConfiguration) { client in
                 // More than the command and the connection hold in memory.
                 let value = String(repeating: "x", count: 1_000_000)

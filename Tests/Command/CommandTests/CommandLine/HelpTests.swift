@@ -21,7 +21,8 @@ extension Command {
 
         @Test("The help of every command fits into 80 columns, and no example is wrapped")
         func width() async throws {
-            var (open, count): ([[String]], Int) = ([[]], 0)
+            var open: [[String]] = [[]]
+            var count: Int = 0
             let familiar = try await folder.run("--help").output.split(separator: "\n")
                 .drop { !$0.hasSuffix("arguments of etcdctl:") }.dropFirst().prefix(2)
             open += familiar.flatMap { $0.split(whereSeparator: ", ".contains) }.map { [String($0)] }

@@ -125,7 +125,8 @@ extension Command {
                 "python3", ["-c", measure, BuiltCommand.path] + arguments,
                 environment: BuiltCommand.cleanEnvironment, folder: folder.path)
             let figures = run.errorText.split(whereSeparator: \.isWhitespace).compactMap { Double($0) }
-            let (kilobytes, seconds) = (try #require(figures.first), try #require(figures.last))
+            let kilobytes = try #require(figures.first)
+            let seconds = try #require(figures.last)
             let ended = Ended(code: run.status?.code, output: run.outputText, errors: "")
             return (ended, Int(kilobytes / 1024), seconds)
         }

@@ -39,7 +39,8 @@ extension Command {
 
         @Test("Help ignores the connection flags", arguments: ["help undelete", "del --help"])
         func help(words: String) async throws {
-            let (plain, aliased) = (try await run(words), try await run("--endpoints \(endpoint) \(words)"))
+            let plain = try await run(words)
+            let aliased = try await run("--endpoints \(endpoint) \(words)")
             #expect(aliased.code == 0 && aliased.output.prefix(60) == plain.output.prefix(60), "\(aliased)")
         }
 

@@ -15,7 +15,8 @@ extension Command {
         init() throws {
             folder = try PlaybookFolder()
             closed = try ClosedPort()
-            let (old, new) = (try TestCluster.of(.lane).endpoints, try TestCluster.of(.v35).endpoints)
+            let old = try TestCluster.of(.lane).endpoints
+            let new = try TestCluster.of(.v35).endpoints
             try folder.write(
                 """
                 contexts:

@@ -30,7 +30,8 @@ struct ForwardTests {
     @Test("It is started again when it ends, is not blamed on the member, and does not outlive a kill")
     func forwards() async throws {
         try await withEtcdCluster(.three) { cluster in
-            let (folder, ports) = (try PlaybookFolder(), cluster.endpoints.compactMap { $0.split(separator: ":").last })
+            let folder = try PlaybookFolder()
+            let ports = cluster.endpoints.compactMap { $0.split(separator: ":").last }
             try folder.write(Self.relay, to: "relay.py")
             try folder.write("python3 relay.py \"$@\"; exit", to: "wrapper")
             let flags = [
@@ -96,9 +97,8 @@ struct ForwardTests {
         .enabled(if: readFile("/proc/net/if_inet6", limit: 1 << 20)?.contains(" lo") == true, "this needs IPv6"))
     func onIPv6() async throws {
         try await withEtcdCluster(.one) { cluster in
-            let (folder, forward) = (
-                try PlaybookFolder(), "socat TCP6-LISTEN:{local},bind=[::1],fork TCP:{host}:{port}"
-            )
+            let folder = try PlaybookFolder()
+            let forward = "socat TCP6-LISTEN:{local},bind=[::1],fork TCP:{host}:{port}"
             (try await folder.run("health", "--endpoints", cluster.endpoints[0], "--forward", forward)).expect(0)
         }
     }

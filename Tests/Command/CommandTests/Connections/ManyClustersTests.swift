@@ -53,7 +53,8 @@ struct ManyClustersTests {
     @Test("A pattern chooses contexts, and the history says which one has failed, and why")
     func night() async throws {
         try await withEtcdCluster(.one) { cluster in
-            let (closed, url) = (try ClosedPort(), cluster.endpoints[0])
+            let closed = try ClosedPort()
+            let url = cluster.endpoints[0]
             try write(
                 "config/etcd-playbook/contexts.yaml",
                 """

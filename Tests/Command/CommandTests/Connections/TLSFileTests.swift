@@ -62,7 +62,8 @@ extension Command {
 
         @Test("The certificate may be a flag and its key a variable, or the other way round")
         func halves() async throws {
-            let (certificate, key) = (files.client.certificate, files.client.key)
+            let certificate = files.client.certificate
+            let key = files.client.key
             let flags = ["health", "--endpoints", endpoint, "--cacert", files.authority.authority]
             try await folder.run(flags + ["--cert", certificate], environment: ["ETCDCTL_KEY": key]).expect(0)
             try await folder.run(flags + ["--key", key], environment: ["ETCDCTL_CERT": certificate]).expect(0)

@@ -83,7 +83,8 @@ extension Command {
 
         @Test("The playbook that renames a prefix runs at a terminal")
         func renaming() async throws {
-            let (page, folder) = (try DocumentedPage("keys.md"), try PlaybookFolder())
+            let page = try DocumentedPage("keys.md")
+            let folder = try PlaybookFolder()
             try writeFiles(of: page, to: folder)
             try folder.write(try block("run rename-prefix.yaml", of: page), to: "typed.sh")
             try await withEtcdCluster(.one) { cluster in

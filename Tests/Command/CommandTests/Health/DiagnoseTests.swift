@@ -14,7 +14,8 @@ struct DiagnoseTests {
     @Test("A dead member is named in every format, and its host says why it cannot come back")
     func deadMember() async throws {
         try await withEtcdCluster(.three) { cluster in
-            let (dead, folder) = (try await cluster.followers()[0], try TemporaryFolder(prefix: "diagnose"))
+            let dead = try await cluster.followers()[0]
+            let folder = try TemporaryFolder(prefix: "diagnose")
             await dead.kill()
             let command = ["diagnose", "--endpoints", cluster.endpoints.joined(separator: ",")]
             async let page = BuiltCommand.run(command + ["--format", "html"])

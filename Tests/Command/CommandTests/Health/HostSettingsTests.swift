@@ -33,7 +33,8 @@ extension Command {
         @Test("A restore names the directory that this host's etcd reads, unless it writes that one")
         func restore() async throws {
             try await folder.run("snapshot", "save", "backup.db", environment: environment).expect(0)
-            let (wrong, right) = ("var/lib/etcd", folder.file("var/lib/etcd/default"))
+            let wrong = "var/lib/etcd"
+            let right = folder.file("var/lib/etcd/default")
             try await folder.run(
                 "snapshot", "restore", "backup.db", "--data-dir", wrong, "-q", environment: environment
             )

@@ -61,7 +61,8 @@ struct DistributionTests {
     @Test("If the member of the node is down, the backup is taken from another one", .startsProcesses)
     func localMemberDown() async throws {
         try await ControlPlane.with(.kubeadm, nodes: 3) { plane in
-            let (first, last) = (plane.nodes[0], plane.nodes[2])
+            let first = plane.nodes[0]
+            let last = plane.nodes[2]
             let save = "etcd-playbook snapshot save /var/backup.db --context this-node"
             let shown = try await plane.run("etcd-playbook context show this-node", on: last)
             #expect(shown.code == 0 && !shown.output.contains(first.address), "\(shown)")

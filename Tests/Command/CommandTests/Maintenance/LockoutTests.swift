@@ -77,12 +77,15 @@ extension Command {
         func random() async throws {
             var random = SeededGenerator(seed: 64)
             func one(_ words: String...) -> String { words[Int.random(in: words.indices, using: &random)] }
-            var (refused, made, isIntact) = (0, 0, false)
+            var refused = 0
+            var made = 0
+            var isIntact = false
             for _ in Repetitions.first(40, of: 0..<400) {
                 if !isIntact {
                     try await enable(apiServerRoles: one("root", "kube", "kube wide").components(separatedBy: " "))
                 }
-                let (user, role) = (one("ops", "other", Self.apiServer, Self.apiServer), one("kube", "wide"))
+                let user = one("ops", "other", Self.apiServer, Self.apiServer)
+                let role = one("kube", "wide")
                 let prefix = one("/", "/registry/", "/registry/", "/registry/pods/")
                 let step = one(
                     "user-delete, with: {user: \(user)", "role-delete, with: {role: \(role)",

@@ -8,11 +8,11 @@ import Testing
 extension ShippedPlaybookRunTests {
     @Test("replace-ca leads a cluster to a new authority, and health shows the authorities")
     func replaceAuthority() async throws {
-        let (old, new) = (
-            try await TestCertificates(authority: "Old CA"), try await TestCertificates(authority: "New CA")
-        )
+        let old = try await TestCertificates(authority: "Old CA")
+        let new = try await TestCertificates(authority: "New CA")
         let folder = try TemporaryFolder(prefix: "authority")
-        let (trusted, both) = (folder.file("trusted.pem"), folder.file("both.pem"))
+        let trusted = folder.file("trusted.pem")
+        let both = folder.file("both.pem")
         try folder.join([old.authority], to: trusted)
         try folder.join([old.authority, new.authority], to: both)
         let server = CertificateFiles(certificate: folder.file("server.pem"), key: folder.file("server.key"))

@@ -66,7 +66,8 @@ extension Command {
             arguments: ["", ", only-if: absent"])
         func batch(condition: String) async throws {
             var random = SeededGenerator(seed: 64)
-            let (loop, batch) = ("loop\(condition.count)/", "batch\(condition.count)/")
+            let loop = "loop\(condition.count)/"
+            let batch = "batch\(condition.count)/"
             for _ in 0..<2 {
                 let items = (0..<60).map { _ in
                     "{key: k\(Int.random(in: 0..<70, using: &random)), value: v\(Int.random(in: 0..<3, using: &random))}"
@@ -78,7 +79,8 @@ extension Command {
                     (try await run("run job.yaml")).expect(0)
                 }
             }
-            let (single, shared) = (try await pairs(below: loop), try await pairs(below: batch))
+            let single = try await pairs(below: loop)
+            let shared = try await pairs(below: batch)
             #expect(single.map { $0.key.dropFirst(loop.count) } == shared.map { $0.key.dropFirst(batch.count) })
             #expect(single.map(\.value) == shared.map(\.value))
             #expect(shared.count > 40 && Set(shared.map(\.modRevision)).count <= 6)

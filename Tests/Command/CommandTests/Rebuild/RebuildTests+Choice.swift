@@ -131,7 +131,9 @@ extension RebuildTests {
         try await RebuildHosts.with(options) { hosts in
             var random = SeededGenerator(seed: seed)
             let members = hosts.cluster.members
-            var (written, held, cut): (Set<String>, [String: Set<String>], [ClusterMember]) = ([], [:], [])
+            var written: Set<String> = []
+            var held: [String: Set<String>] = [:]
+            var cut: [ClusterMember] = []
             let voters = hosts.initialCluster
             var gone = "gone=[]"
             if seed % 5 == 2 {
@@ -199,7 +201,8 @@ extension RebuildTests {
         try await RebuildHosts.with(.threeElecting) { hosts in
             var random = SeededGenerator(seed: seed)
             let members = hosts.cluster.members.shuffled(using: &random)
-            var (written, held) = (Set<String>(), [Set<String>]())
+            var written = Set<String>()
+            var held = [Set<String>]()
             for member in members {
                 for number in 0...random.number(0...4) {
                     try await hosts.put("\(member.name)-\(number)")
@@ -210,7 +213,8 @@ extension RebuildTests {
                 held.append(written)
             }
             try await hosts.destroy(keeping: 3)
-            let (isRestored, isEmptied) = (seed % 4 == 1, seed % 4 > 1)
+            let isRestored = seed % 4 == 1
+            let isEmptied = seed % 4 > 1
             if !isRestored { held = [isEmptied ? [] : written, isEmptied ? [] : written, written] }
             let restarted = members.prefix(isRestored ? 3 : isEmptied ? 2 : 0)
             for member in restarted {

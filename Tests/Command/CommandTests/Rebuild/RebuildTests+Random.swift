@@ -55,7 +55,8 @@ extension RebuildTests {
             try await RebuildHosts.with(.threeElecting) { hosts in
                 var random = SeededGenerator(seed: seed)
                 let members = hosts.cluster.members
-                var (old, new) = (["old": "old"], [String: String]())
+                var old = ["old": "old"]
+                var new = [String: String]()
                 try await hosts.put("old")
                 try await write(&old, &random, through: members[0], hosts)
                 // A defragmentation makes the member write its database.

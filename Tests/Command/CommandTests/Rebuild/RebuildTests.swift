@@ -165,7 +165,8 @@ struct RebuildTests {
             let member = hosts.cluster.members[0]
             let saved = try #require(hosts.folder.names.first { $0.hasPrefix("before-rebuild-") })
             await member.kill()
-            let (kept, data) = (try #require(try hosts.kept(by: member).first), member.dataDirectory + "/member")
+            let kept = try #require(try hosts.kept(by: member).first)
+            let data = member.dataDirectory + "/member"
             try FileManager.default.removeItem(atPath: data)
             try FileManager.default.moveItem(atPath: kept, toPath: data)
             try await member.start()
@@ -249,7 +250,8 @@ struct RebuildTests {
     func obsoleteRun() async throws {
         try await RebuildHosts.with(.one) { hosts in
             try await hosts.save("b.db")
-            let (script, runs) = (try hosts.folder.read("own.sh"), hosts.folder.file("state/etcd-playbook/runs"))
+            let script = try hosts.folder.read("own.sh")
+            let runs = hosts.folder.file("state/etcd-playbook/runs")
             let earlier = Set((try? namesInFolder(runs)) ?? [])
             try hosts.folder.write(script + "\nstop_etcd() { false; }", to: "own.sh")
             (try await hosts.rebuild("from=b.db", "go-back=true")).expect(5, "start etcd to keep the old data")
@@ -271,7 +273,8 @@ struct RebuildTests {
         try await RebuildHosts.with(.one) { hosts in
             try await hosts.save("b.db")
             try await hosts.destroy()
-            let (script, url) = (try hosts.folder.read("own.sh"), hosts.cluster.members[0].peerURL)
+            let script = try hosts.folder.read("own.sh")
+            let url = hosts.cluster.members[0].peerURL
             try hosts.folder.write(script.replacing("locate() {", with: "locate() { peers=\(url);"), to: "own.sh")
             let secure = hosts.initialCluster.replacing("http:", with: "https:")
             (try await hosts.rebuild("from=b.db", secure)).expect(3, "is configured for \(url)")
@@ -303,7 +306,8 @@ struct RebuildTests {
     func everyLine() async throws {
         try await RebuildHosts.with(.threeElecting) { hosts in
             let killer = try await LineKiller(in: hosts.folder)
-            let (members, runs) = (hosts.cluster.members, hosts.folder.file("state/etcd-playbook/runs"))
+            let members = hosts.cluster.members
+            let runs = hosts.folder.file("state/etcd-playbook/runs")
             var written = ["first"]
             try await hosts.put("first")
             try await hosts.destroy(keeping: 1)

@@ -52,7 +52,8 @@ struct WithoutClusterTests {
     func shipped() async throws {
         // The cluster had no other keys.
         try folder.write(state.replacing("prefixes: [/config/]", with: "prefixes: ['']"), to: "states/production.yaml")
-        var (steps, unknown) = (0, 0)
+        var steps = 0
+        var unknown = 0
         for name in [
             "application-users", "auth-bootstrap", "backup", "check-control-plane", "rehearse-backup", "health-check",
             "kubeadm-weekly",

@@ -35,7 +35,8 @@ extension Command.Accidents {
             })
         else { return false }
         if seed.isMultiple(of: 2) {
-            let (before, ended) = (try await app.keys(), try await app.undelete("--yes", flag))
+            let before = try await app.keys()
+            let ended = try await app.undelete("--yes", flag)
             let after = try await app.keys()
             let counts = ended.errors.firstMatch(of: /Not restored: (\d+) deleted keys? and (\d+)/)
             let counted = [counts?.1, counts?.2].compactMap { Int($0 ?? "") }.reduce(0, +)
@@ -55,7 +56,9 @@ extension Command.Accidents {
 
     /// - Returns: the values that the accident has destroyed.
     private func damage(_ seed: UInt64, _ app: Scene) async throws -> [String: String] {
-        var (random, jobs, damaged) = (SeededGenerator(seed: seed), 0, [String: String]())
+        var random = SeededGenerator(seed: seed)
+        var jobs = 0
+        var damaged = [String: String]()
         func work(_ counts: ClosedRange<Int>) async throws {
             for _ in 0..<random.number(counts) {
                 jobs += 1
@@ -97,7 +100,8 @@ extension Command.Accidents {
 
     @Test("In each kind of accident, every damaged key is restored or counted in the last lines")
     func randomKinds() async throws {
-        let (seeds, suites) = (Repetitions.first(2, of: 0..<20).count, "\(DocumentedPage.root)/Tests/Suites")
+        let seeds = Repetitions.first(2, of: 0..<20).count
+        let suites = "\(DocumentedPage.root)/Tests/Suites"
         try await withEtcdCluster(.one) { cluster in
             let script = "PYTHONPATH='\(suites)' python3 -B '\(suites)/Accidents/main.py' \(cluster.endpoints[0])"
             try await PlaybookFolder().shell("\(script) \(seeds) \"$ETCD_PLAYBOOK\"", within: .seconds(150 * seeds))
@@ -112,9 +116,8 @@ extension Command.Accidents {
                 client: try EtcdClient(cluster.clientConfiguration), prefix: "/registry/", folder: try PlaybookFolder())
             defer { app.client.close() }
             let owned = #"{"metadata":{"ownerReferences":[{"apiVersion":"v1","kind":"Any","name":"a","uid":"a"}]}}"#
-            let (own, pods) = (
-                ["secrets/old/a", "configmaps/shop/a", "secrets/shop/b"], (1...3).map { "pods/web/\($0)" }
-            )
+            let own = ["secrets/old/a", "configmaps/shop/a", "secrets/shop/b"]
+            let pods = (1...3).map { "pods/web/\($0)" }
             for key in own + pods { try await app.put(key, pods.contains(key) ? owned : #"{"metadata":{}}"#) }
             (try await app.run(["snapshot", "save", "nightly/etcd-20260101T000000Z.db"])).expect(0)
             try await app.delete(own[0])

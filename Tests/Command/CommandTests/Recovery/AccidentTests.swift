@@ -58,7 +58,8 @@ extension Command {
             try await scene("random\(seed)") { app in
                 var random = SeededGenerator(seed: seed)
                 let settings = (1...random.number(4...8)).map { "settings/\($0)" }
-                var (queue, jobs): ([String], Int) = ([], 0)
+                var queue: [String] = []
+                var jobs: Int = 0
                 func produce() async throws {
                     jobs += 1
                     queue.append("jobs/\(jobs)")
@@ -88,7 +89,9 @@ extension Command {
                 }
                 try await work(random.number(10...50), changesSettings: true)
 
-                var (revisions, part, overwrites): ([Int64], String, Bool) = ([], "", random.once(in: 2))
+                var revisions: [Int64] = []
+                var part: String = ""
+                var overwrites: Bool = random.once(in: 2)
                 switch seed % 4 {
                 case 0:
                     revisions = [try await app.delete("")]

@@ -25,7 +25,8 @@ struct PowerCutTests {
                 try folder.playbook("backup", "  - action: snapshot\n    with: {to: backup.db}")
                 (try await folder.run(["run", "backup.yaml"] + flags)).expect(0)
 
-                let (reader, writer) = (Reader(), Writer())
+                let reader = Reader()
+                let writer = Writer()
                 async let reading: Void = reader.follow(client)
                 async let writing: Void = writer.write(client)
                 try await eventually("writes arrive") { reader.number > 20 }

@@ -56,16 +56,19 @@ extension Command.Snapshots {
 extension Command.Snapshots {
     @Test("After random writes, undelete brings back what a dictionary says, and nothing else", arguments: [1, 2])
     func undeleteAtRandom(seed: UInt64) async throws {
-        let (prefix, backup) = ("random\(seed)/", "random\(seed).db")
+        let prefix = "random\(seed)/"
+        let backup = "random\(seed).db"
         let flags = ["--endpoints", try TestCluster.current.endpoints[0], "--state-dir", "state", "--yes"]
         try await withEtcdClient(TestCluster.current.clientConfiguration) { client in
             var random = SeededGenerator(seed: seed)
-            var (keys, saved): ([String: String], [String: String]) = ([:], [:])
+            var keys: [String: String] = [:]
+            var saved: [String: String] = [:]
             var deleted: [String: (value: String, revision: Int64)] = [:]
             func change(_ count: Int) async throws -> Int64 {
                 var revision: Int64 = 0
                 for _ in 0..<count {
-                    let (key, value) = (prefix + "\(random.number(1...12))", "\(random.next())")
+                    let key = prefix + "\(random.number(1...12))"
+                    let value = "\(random.next())"
                     if let old = keys[key], !random.once(in: 3) {
                         revision = try await client.delete(DeleteRequest(key: key)).header.revision
                         keys[key] = nil

@@ -12,7 +12,8 @@ extension RestartTests {
         arguments: [false, true])
     func rejoins(isKilled: Bool) async throws {
         try await withEtcdCluster(.three) { cluster in
-            let (hosts, member) = (try MemberHosts(cluster), try await cluster.followers()[0])
+            let hosts = try MemberHosts(cluster)
+            let member = try await cluster.followers()[0]
             let oldID = try await member.id()
             let tool = try await BuiltCommand.start(
                 ["do", "restart", "members=\(member.name)", "--"] + hosts.command, environment: hosts.environment)
@@ -61,7 +62,8 @@ extension RestartTests {
     @Test("A command that deletes a pod gets a warning, unless it waits until the new pod is ready")
     func readiness() async throws {
         try await withEtcdCluster(.three) { cluster in
-            let (hosts, warning) = (try MemberHosts(cluster), "does not wait until a new pod is ready")
+            let hosts = try MemberHosts(cluster)
+            let warning = "does not wait until a new pod is ready"
             let delete = "kubectl -n shop delete pod {name}"
             let plain = try await hosts.tool(["do", "restart", "--dry-run", "--", "sh", "-c", delete])
             #expect(plain.code == 0 && plain.text.contains(warning), "\(plain.text)")

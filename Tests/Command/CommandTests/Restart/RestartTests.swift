@@ -11,7 +11,8 @@ struct RestartTests {
     @Test("Each member is restarted once, the leader last, and the report shows it")
     func plain() async throws {
         try await withEtcdCluster(.three) { cluster in
-            let (hosts, leader) = (try MemberHosts(cluster), try await cluster.leader().name)
+            let hosts = try MemberHosts(cluster)
+            let leader = try await cluster.leader().name
             let plan = try await hosts.restart("--dry-run")
             #expect(plan.code == 0 && plan.text.contains("host.sh \(leader)") && hosts.calls == [], "\(plan.text)")
             #expect(plan.text.contains(/Failure tolerance 0 .*: 2 of 3 voters available/), "\(plan.text)")
@@ -96,7 +97,8 @@ struct RestartTests {
     @Test("A member that comes back as a cluster of its own fails the step for good")
     func forcesNewCluster() async throws {
         try await withEtcdCluster(.three) { cluster in
-            let (hosts, member) = (try MemberHosts(cluster), try await cluster.followers()[0])
+            let hosts = try MemberHosts(cluster)
+            let member = try await cluster.followers()[0]
             let run = Task { try await hosts.restart("members=\(member.name)") }
             try await eventually("the command runs") { isRegularFile(hosts.folder.file("ask-\(member.name)")) }
             try await member.restart(extraArguments: ["--force-new-cluster"])
@@ -111,7 +113,8 @@ struct RestartTests {
     @Test("While a member is down, only that member is restarted")
     func oneIsDown() async throws {
         try await withEtcdCluster(.three) { cluster in
-            let (hosts, down) = (try MemberHosts(cluster), try await cluster.followers()[0])
+            let hosts = try MemberHosts(cluster)
+            let down = try await cluster.followers()[0]
             await down.kill()
             try await hosts.serving(hosts.restartProcess) {
                 let all = try await hosts.restart()
@@ -206,7 +209,8 @@ struct RestartTests {
                 ["--advertise-client-urls=http://127.0.0.1:\(name.suffix(1))"]
             }
             for member in cluster.members { try await member.restart(extraArguments: hidden(member.name)) }
-            let (leader, dead) = (try await cluster.leader(), try await cluster.followers()[0])
+            let leader = try await cluster.leader()
+            let dead = try await cluster.followers()[0]
             await dead.kill()
             let hosts = try MemberHosts(cluster)
             try await hosts.serving { name in
@@ -241,7 +245,8 @@ struct RestartTests {
     @Test("If another member restarts while the member is down, the outcome is unknown")
     func otherWhileDown() async throws {
         try await withEtcdCluster(.five) { cluster in
-            let (hosts, followers) = (try MemberHosts(cluster), try await cluster.followers())
+            let hosts = try MemberHosts(cluster)
+            let followers = try await cluster.followers()
             try await hosts.serving { name in
                 try await hosts.member(name).terminate()
                 try await hosts.restartProcess(followers[1].name)
@@ -255,7 +260,8 @@ struct RestartTests {
     @Test("A command that reaches the wrong host stops the run, and resume does not skip its member")
     func wrongHost() async throws {
         try await withEtcdCluster(.three) { cluster in
-            let (hosts, leader) = (try MemberHosts(cluster), try await cluster.leader().name)
+            let hosts = try MemberHosts(cluster)
+            let leader = try await cluster.leader().name
             try await hosts.serving { name in
                 try await hosts.restartProcess(hosts.calls.count == 1 ? leader : name)
             } _: {
@@ -320,7 +326,8 @@ struct RestartTests {
     @Test("After a kill, resume waits for the stay of a member that has restarted in the meantime")
     func stayAfterResume() async throws {
         try await withEtcdCluster(.three) { cluster in
-            let (hosts, member) = (try MemberHosts(cluster), try await cluster.followers()[0])
+            let hosts = try MemberHosts(cluster)
+            let member = try await cluster.followers()[0]
             let tool = try await BuiltCommand.start(
                 ["do", "restart", "members=\(member.name)", "stay-up=6s", "--"] + hosts.command,
                 environment: hosts.environment)

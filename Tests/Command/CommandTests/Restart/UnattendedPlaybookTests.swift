@@ -29,7 +29,8 @@ extension ShippedPlaybookRunTests {
         try await withEtcdCluster(.three(.v351)) { cluster in
             let hosts = try MemberHosts(cluster)
             let plan = ["plan", path("upgrade"), "--detailed-exitcode", "--set", "to=\(EtcdRelease.v35.version)"]
-            let (attended, unattended) = (try await hosts.tool(plan), try await hosts.tool(plan + hosts.input))
+            let attended = try await hosts.tool(plan)
+            let unattended = try await hosts.tool(plan + hosts.input)
             #expect(attended.code == 0, "\(attended.text)")
             #expect(unattended.code == 2, "\(unattended.text)")
         }
@@ -38,7 +39,8 @@ extension ShippedPlaybookRunTests {
     @Test("add-member starts the member with a command, which gets its variables")
     func unattendedMember() async throws {
         try await withEtcdCluster(.one) { cluster in
-            let (hosts, url) = (try MemberHosts(cluster), try cluster.freePeerURL())
+            let hosts = try MemberHosts(cluster)
+            let url = try cluster.freePeerURL()
             func run(_ name: String) async throws -> (code: Int32, text: String) {
                 let inputs = ["--set", "name=\(name)", "--set", "peer_url=\(url)", "--confirm", "add-member"]
                 return try await hosts.tool(["run", path("add-member")] + inputs + hosts.input)

@@ -63,9 +63,8 @@ extension Command {
                 .path
             let segment = try #require(
                 try FileManager.default.subpathsOfDirectory(atPath: stored).filter { $0.hasSuffix(".seg") }.min())
-            let (place, name) = (
-                URL(filePath: "\(stored)/\(segment)").deletingLastPathComponent(), URL(filePath: segment)
-            )
+            let place = URL(filePath: "\(stored)/\(segment)").deletingLastPathComponent()
+            let name = URL(filePath: segment)
             let top = place.deletingLastPathComponent().deletingLastPathComponent()
             try FileManager.default.copyItem(atPath: top.standardized.path, toPath: folder.file("place"))
             try writeBomb(Array("etcdlog2".utf8), to: "place/" + name.pathComponents.suffix(3).joined(separator: "/"))

@@ -138,10 +138,12 @@ extension Command {
                 for round in 0..<16 {
                     let keys = ["a/1", "a/2", "b/1", "b/2"].map { "random-\(round)/\($0)" }
                     for key in keys { try await client.put(key, "old") }
-                    var (steps, named) = ([String](), Set<String>())
+                    var steps = [String]()
+                    var named = Set<String>()
                     for _ in 0..<Int.random(in: 1...3, using: &random) {
                         let key = keys[Int.random(in: keys.indices, using: &random)]
-                        let (prefix, kind) = (String(key.dropLast()), Int.random(in: 0..<4, using: &random))
+                        let prefix = String(key.dropLast())
+                        let kind = Int.random(in: 0..<4, using: &random)
                         let choices = [
                             "put, with: {key: \(key), value: new}", "delete, with: {key: \(key)}",
                             "txn, with: {then: [{put: {key: \(key), value: txn}}]}",
@@ -155,7 +157,8 @@ extension Command {
                     let key = keys[Int.random(in: keys.indices, using: &random)]
                     let value = Int.random(in: 0..<4, using: &random) == 0 ? "old" : "own"
                     try await client.put(key, value)
-                    let (ended, isAtRisk) = (try await run("--confirm", "put"), value == "own" && named.contains(key))
+                    let ended = try await run("--confirm", "put")
+                    let isAtRisk = value == "own" && named.contains(key)
                     #expect(ended.code == (isAtRisk ? 3 : 0), "\(key)=\(value) \(steps) \(ended)")
                     if value == "own" { #expect(try await client.get(key)?.valueText == "own", "\(key) \(steps)") }
                     if isAtRisk { refusals += 1 }

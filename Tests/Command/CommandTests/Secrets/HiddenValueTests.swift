@@ -32,7 +32,8 @@ extension Command {
                 (2, "", "action: notify, when: len(cluster.members) > 9, with: {url: '\(hook)'}"),
             ])
         func leftOut(version: Int, head: String, step: String) async throws {
-            let (folder, flags) = (try PlaybookFolder(), ["--endpoints", try TestCluster.current.endpoints[0]])
+            let folder = try PlaybookFolder()
+            let flags = ["--endpoints", try TestCluster.current.endpoints[0]]
             try folder.write(
                 "version: 1\nsteps:\n- {action: put, with: {key: e, value: \(Self.hidden)}}\n", to: "part.yaml")
             try folder.playbook("job", version: version, inputs: head, "  - {\(step)}")
@@ -50,7 +51,8 @@ extension Command {
                 (2, "action: txn, with: {if: [{key: f, value: {ne: \(hidden)}}], then: [{put: {key: h, value: v}}]}"),
             ])
         func carried(version: Int, step: String) async throws {
-            let (folder, flags) = (try PlaybookFolder(), ["--endpoints", try TestCluster.current.endpoints[0]])
+            let folder = try PlaybookFolder()
+            let flags = ["--endpoints", try TestCluster.current.endpoints[0]]
             let head = "inputs: {to: {type: string, default: ''}}\nnotify: {url: '${{ inputs.to }}'}\n"
             try folder.playbook("job", version: version, inputs: head, "  - {\(step)}")
             (try await folder.run(["plan", "job.yaml", "--out", "job.plan"] + flags)).expect(0)

@@ -195,7 +195,8 @@ extension Command {
             try await scene.run(
                 78, ["run", "padded.yaml", "--confirm", "padded"] + all("padded"),
                 besides: ["LEAK_SPACED": LeakScene.Planted.padded])
-            let (big, binary) = (scene.secretFile("big"), scene.secretFile("binary"))
+            let big = scene.secretFile("big")
+            let binary = scene.secretFile("binary")
             for (index, login) in [
                 "username: root, password: {command: [sh, -c, 'cat \(big); cat \(big) >&2; exit 3']}",
                 "username: root, password: {command: [cat, \"\(binary)\"]}", "token: {file: \"\(big)\"}",

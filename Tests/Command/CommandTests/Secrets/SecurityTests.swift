@@ -112,7 +112,8 @@ extension Command {
 
         @Test("3. The operator's login does not go where only the playbook says")
         func logins() async throws {
-            let (own, other) = (try TestCluster.of(.lane).endpoints[0], try TestCluster.of(.v35).endpoints[0])
+            let own = try TestCluster.of(.lane).endpoints[0]
+            let other = try TestCluster.of(.v35).endpoints[0]
             try folder.playbook("status", cluster: "cluster: {endpoints: [\"\(other)\"]}\n", Steps.status)
             let login = ["ETCDCTL_PASSWORD": "Readers-Pa55word", "ETCDCTL_ENDPOINTS": own]
             let dropped = try await folder.run("plan", "status.yaml", "--user", "reader", environment: login)
@@ -143,7 +144,8 @@ extension Command {
             arguments: ["--set", "--inputs", "variable", "plan", "lost"])
         func webhooks(source: String) async throws {
             let hook = try WebhookStub()
-            let (url, key) = (hook.url + "/T0KEN", "hook/\(UInt32.random(in: 0 ... .max))")
+            let url = hook.url + "/T0KEN"
+            let key = "hook/\(UInt32.random(in: 0 ... .max))"
             try folder.playbook(
                 "hook",
                 inputs:
@@ -153,7 +155,8 @@ extension Command {
                   - {action: wait-for, timeout: 100ms, with: {until: "len(cluster.members) == 2"}}
                 """)
             try folder.write("to: '\(url)'\n", to: "inputs.yaml")
-            var (words, environment) = (["hook.yaml", "--set", "to=\(url)"], [String: String]())
+            var words = ["hook.yaml", "--set", "to=\(url)"]
+            var environment = [String: String]()
             switch source {
             case "--inputs", "lost": words = ["hook.yaml", "--inputs", "inputs.yaml"]
             case "variable":

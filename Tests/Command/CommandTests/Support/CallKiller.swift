@@ -77,7 +77,8 @@ struct CallKiller {
     ) async throws -> (call: String?, longestPause: Duration) {
         var found: String?
         var position: UInt64 = 0
-        var (last, longestPause) = (ContinuousClock.now, Duration.zero)
+        var last = ContinuousClock.now
+        var longestPause = Duration.zero
         try await eventually("\(name) comes to a call, or to its end", every: .milliseconds(2)) {
             longestPause = max(longestPause, last.duration(to: .now))
             last = .now

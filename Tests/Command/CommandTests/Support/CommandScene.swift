@@ -93,9 +93,8 @@ struct CommandScene {
 
     /// The uses of each command, in an order in which they work.
     var uses: KeyValuePairs<String, [Use]> {
-        let (work, key) = (
-            "work.yaml --allow-command --set hook=\(hook.url)/\(Self.hookPath)", "--decrypt-with age.key"
-        )
+        let work = "work.yaml --allow-command --set hook=\(hook.url)/\(Self.hookPath)"
+        let key = "--decrypt-with age.key"
         let reports = ["json", "html", "markdown", "junit"].map { "--report \($0)=report.\($0)" }.joined(separator: " ")
         return [
             "validate": [Use("validate \(work)")],

@@ -51,7 +51,9 @@ final class SimulatedCluster: FollowedCluster {
     /// Writes or deletes some keys in one revision.
     func change(_ random: inout SeededGenerator) {
         let life = value.life
-        var (keys, events, revision) = (life.keys, [WatchEvent](), life.revision + 1)
+        var keys = life.keys
+        var events = [WatchEvent]()
+        let revision = life.revision + 1
         for number in Set((0..<random.number(1...3)).map { _ in random.number(1...8) }).sorted() {
             let key = Array("k\(number)".utf8)
             let pair = KeyValue(
@@ -143,7 +145,8 @@ final class SimulatedCluster: FollowedCluster {
             }
             segment.add(Int64(revision), changes, at: 0)
         }
-        let (later, file) = (try LaterChanges(after: 1, upTo: life.revision), try UnnamedFile())
+        let later = try LaterChanges(after: 1, upTo: life.revision)
+        let file = try UnnamedFile()
         if life.revision > 1 { try later.add(segment) }
         _ = try empty.write(later, to: file)
         return try withExtendedLifetime(file) { try readBytes(file.path) }

@@ -20,7 +20,8 @@ struct SimulatedHistoryTests {
 
     @Test("With keys that may only write, the follower still takes its daily snapshots")
     func onlyWriting() async throws {
-        let (cluster, store) = (SimulatedCluster(try await Self.emptyDatabase()), MemoryStore())
+        let cluster = SimulatedCluster(try await Self.emptyDatabase())
+        let store = MemoryStore()
         store.denyReading()
         let continuousBackup = SimulatedContinuousBackup(
             "a", days: nil, cluster, BackupStores { $0 == "place" ? store : MemoryStore() })
@@ -36,7 +37,8 @@ struct SimulatedHistoryTests {
 
     @Test("A follower that may not read promises nothing on the files of an earlier process")
     func unseenFiles() async throws {
-        let (cluster, store) = (SimulatedCluster(try await Self.emptyDatabase()), MemoryStore())
+        let cluster = SimulatedCluster(try await Self.emptyDatabase())
+        let store = MemoryStore()
         let continuousBackup = SimulatedContinuousBackup(
             "a", days: nil, cluster, BackupStores { [host = MemoryStore()] in $0 == "place" ? store : host })
         await continuousBackup.start()
@@ -120,7 +122,8 @@ private final class SimulatedWorld {
     }
 
     private func happen() async {
-        let (continuousBackup, life) = (followers[random.number(0...followers.count - 1)], cluster.value.life)
+        let continuousBackup = followers[random.number(0...followers.count - 1)]
+        let life = cluster.value.life
         switch random.number(0...39) {
         case 0...1: continuousBackup.kill()
         case 2: await continuousBackup.stop()

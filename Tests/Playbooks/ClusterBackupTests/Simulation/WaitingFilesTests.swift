@@ -13,7 +13,8 @@ struct WaitingFilesTests {
     @Test("A kill after any write loses nothing, while files are merged and sent in batches")
     func kills() async throws {
         let empty = try await SimulatedHistoryTests.emptyDatabase()
-        var (kills, merged) = (0, 0)
+        var kills = 0
+        var merged = 0
         let seeds = Repetitions.first(6, of: UInt64(0)..<30)
         for seed in seeds {
             let world = KilledWorld(seed: seed, empty)
@@ -26,7 +27,8 @@ struct WaitingFilesTests {
 
     @Test("The changes of an outage are one file, and the follower says that it is behind")
     func outage() async throws {
-        let (cluster, store) = (SimulatedCluster(try await SimulatedHistoryTests.emptyDatabase()), MemoryStore())
+        let cluster = SimulatedCluster(try await SimulatedHistoryTests.emptyDatabase())
+        let store = MemoryStore()
         let continuousBackup = SimulatedContinuousBackup(
             "a", days: nil, cluster, BackupStores { $0 == "place" ? store : MemoryStore() })
         var random = SeededGenerator(seed: 1)
@@ -53,7 +55,8 @@ struct WaitingFilesTests {
 
     @Test("The newest moment is compared with the snapshot of a day before")
     func previous() async throws {
-        let (cluster, store) = (SimulatedCluster(try await SimulatedHistoryTests.emptyDatabase()), MemoryStore())
+        let cluster = SimulatedCluster(try await SimulatedHistoryTests.emptyDatabase())
+        let store = MemoryStore()
         let stores = BackupStores { $0 == "place" ? store : MemoryStore() }
         let continuousBackup = SimulatedContinuousBackup("a", days: nil, cluster, stores)
         var random = SeededGenerator(seed: 1)
@@ -72,7 +75,8 @@ struct WaitingFilesTests {
 
     @Test("Retention frees a full place, also if the follower has lost its base", arguments: [false, true])
     func full(hasGap: Bool) async throws {
-        let (cluster, store) = (SimulatedCluster(try await SimulatedHistoryTests.emptyDatabase()), MemoryStore())
+        let cluster = SimulatedCluster(try await SimulatedHistoryTests.emptyDatabase())
+        let store = MemoryStore()
         let stores = BackupStores { $0 == "place" ? store : MemoryStore() }
         let before = SimulatedContinuousBackup("a", days: nil, cluster, stores)
         var random = SeededGenerator(seed: 1)
@@ -106,7 +110,8 @@ private final class KilledWorld {
     private var random: SeededGenerator
     private let seed: UInt64
     private let cluster: SimulatedCluster
-    private let (store, host) = (MemoryStore(), MemoryStore(hasPaths: true))
+    private let store = MemoryStore()
+    private let host = MemoryStore(hasPaths: true)
     private let reader: BackupReader
     private let continuousBackup: SimulatedContinuousBackup
     private(set) var kills = 0

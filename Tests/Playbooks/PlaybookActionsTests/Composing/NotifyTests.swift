@@ -106,7 +106,8 @@ extension OnRealClusters {
 
         @Test("A body of its own replaces all; an answer but 2xx, and no answer, fail the step")
         func failures() async throws {
-            let (hook, refusing) = (try WebhookStub(), try WebhookStub(status: "302 Found"))
+            let hook = try WebhookStub()
+            let refusing = try WebhookStub(status: "302 Found")
             try await OnRealClusters.onCluster(of: .lane) { session in
                 let sent = try await session.run(
                     "- action: notify\n  with: {url: \(hook.url)/x, body: 'run=${{ run.id }}', content-type: text/plain}"

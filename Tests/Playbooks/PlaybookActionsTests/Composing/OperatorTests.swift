@@ -25,7 +25,8 @@ extension OnRealClusters {
         @Test("An instruction is withdrawn while another member is down, and given again afterwards")
         func withdrawn() async throws {
             let cluster = try TestCluster.current
-            let (first, other) = (try #require(cluster.members.first), try #require(cluster.members.last))
+            let first = try #require(cluster.members.first)
+            let other = try #require(cluster.members.last)
             let screen = Screen()
             try await OnRealClusters.onCluster(of: .lane) { session in
                 var planned = try await session.plan(Self.restart)

@@ -74,7 +74,8 @@ extension OnRealClusters.Examples {
         async throws
     {
         try await withSession(cluster) { session in
-            let (trial, ground) = (example.trial, try ExampleGround(cluster, session))
+            let trial = example.trial
+            let ground = try ExampleGround(cluster, session)
             try await trial.setUp(ground)
             if !trial.steps.isEmpty {
                 let prepared = try await session.run(ground.local(trial.steps))

@@ -31,7 +31,8 @@ extension OnRealClusters {
         func dies(known: Case) async throws {
             try await withEtcdCluster(.three(.lane)) { cluster in
                 let followers = try await cluster.followers()
-                let (first, second) = (try #require(followers.first), try #require(followers.last))
+                let first = try #require(followers.first)
+                let second = try #require(followers.last)
                 let action = known.action.replacing("FIRST", with: first.name).replacing("SECOND", with: second.name)
                 try await OnRealClusters.withSession(cluster) { session in
                     let members = try await session.client.memberList().members

@@ -35,7 +35,8 @@ extension OnRealClusters {
             ])
         func moved(action: String) async throws {
             let folder = try TemporaryFolder(prefix: "moved")
-            let (first, second) = (try TestCluster.of(.lane), try TestCluster.of(.v35))
+            let first = try TestCluster.of(.lane)
+            let second = try TestCluster.of(.v35)
             let proxy = try FaultProxy(to: first.endpoints[0])
             defer { proxy.stop() }
             for cluster in [first, second] {
@@ -69,7 +70,8 @@ extension OnRealClusters {
 
         @Test("The checks that begin a run without changes report the cluster of the plan")
         func leadingChecks() async throws {
-            let (first, second) = (try TestCluster.of(.lane), try TestCluster.of(.v35))
+            let first = try TestCluster.of(.lane)
+            let second = try TestCluster.of(.v35)
             let proxy = try FaultProxy(to: first.endpoints[0])
             defer { proxy.stop() }
             var configuration = first.clientConfiguration
@@ -89,7 +91,8 @@ extension OnRealClusters {
 
         @Test("A write that a copy of the cluster has taken is told, and resuming makes it where it was meant")
         func copy() async throws {
-            let (first, second) = (try TestCluster.of(.v35), try TestCluster.of(.lane))
+            let first = try TestCluster.of(.v35)
+            let second = try TestCluster.of(.lane)
             let proxy = try FaultProxy(to: first.endpoints[0])
             defer { proxy.stop() }
             let steps = "- action: put\n  with: {key: copied/key, value: ours, always: true}"
@@ -114,7 +117,8 @@ extension OnRealClusters {
             }
             let record = try await run(nil)
             #expect(record.verdict == .unknown, "\(record.problems)")
-            let (made, meant) = (try await second.id, try await first.id)
+            let made = try await second.id
+            let meant = try await first.id
             for words in ["cluster \(made)", "meant for cluster \(meant)"] {
                 #expect(record.error?.message.contains(words) == true, "\(words) in \(record.problems)")
             }

@@ -13,7 +13,8 @@ extension OnRealClusters {
             var options = ClusterOptions.three
             options.proxiesPeers = true
             try await withEtcdCluster(options) { cluster in
-                let (leader, followers) = (try await cluster.leader(), try await cluster.followers())
+                let leader = try await cluster.leader()
+                let followers = try await cluster.followers()
                 try await OnRealClusters.withSession(cluster) { session in
                     var planned = try await session.plan(
                         "- {action: move-leader, with: {to: 'name:\(followers[0].name)'}}")

@@ -113,7 +113,8 @@ extension OnRealClusters.ManyKeys {
         try await OnRealClusters.onCluster(of: .v35) { session in
             var session = session
             session.version = 2
-            let (old, new) = ("n6\(action)/", "n7\(action)/")
+            let old = "n6\(action)/"
+            let new = "n7\(action)/"
             try await Self.fill(session.client, old, count)
             let own = arguments.replacing("n6/", with: old).replacing("n7/", with: new)
             var planned = try await session.plan("- {action: \(action), with: \(own)}")

@@ -39,7 +39,8 @@ extension OnRealClusters {
         @Test("Copies of keys with a lease are announced as permanent, or get that lease", arguments: [false, true])
         func leases(isOwnCluster: Bool) async throws {
             try await Self.onBoth { session, old, from in
-                let (source, name) = (isOwnCluster ? session.client : old, "leased-\(isOwnCluster)")
+                let source = isOwnCluster ? session.client : old
+                let name = "leased-\(isOwnCluster)"
                 let lease = try await source.leaseGrant(ttl: 3_600).id
                 try await source.put(PutRequest(key: "\(name)/from/leader", value: "a", lease: lease))
                 try await source.put(PutRequest(key: "\(name)/from/plain", value: "b"))
@@ -64,7 +65,8 @@ extension OnRealClusters {
         @Test("A repeated step renews its copies, or takes their lease away", arguments: [false, true])
         func repeated(isOwnCluster: Bool) async throws {
             try await Self.onBoth { session, old, from in
-                let (source, name) = (isOwnCluster ? session.client : old, "repeated-\(isOwnCluster)")
+                let source = isOwnCluster ? session.client : old
+                let name = "repeated-\(isOwnCluster)"
                 let lease = try await source.leaseGrant(ttl: 3_600).id
                 for key in ["a", "b"] {
                     try await source.put(PutRequest(key: "\(name)/from/\(key)", value: "v", lease: lease))

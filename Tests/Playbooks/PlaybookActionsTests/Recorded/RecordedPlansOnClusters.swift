@@ -48,7 +48,8 @@ struct RecordedPlansOnClusters {
     private func random(trouble: Trouble) async throws {
         var random = SeededGenerator(seed: UInt64(53 + (Trouble.allCases.firstIndex(of: trouble) ?? 0)))
         let folder = try TemporaryFolder()
-        var (compared, unknown) = (0, 0)
+        var compared = 0
+        var unknown = 0
         try await withEtcdCluster(.three) { cluster in
             var configuration = cluster.clientConfiguration
             if trouble == .memberDown { try await cluster.followers()[0].kill() }
@@ -86,7 +87,8 @@ struct RecordedPlansOnClusters {
 
     /// The state of a file of `record-state`, and that of a snapshot.
     private func states(_ live: PlaybookSession, _ folder: TemporaryFolder) async throws -> [RecordedState] {
-        let (path, snapshot) = (folder.file("state.yaml"), folder.file("snapshot.db"))
+        let path = folder.file("state.yaml")
+        let snapshot = folder.file("snapshot.db")
         let run = try await live.run(
             """
             - {action: record-state, with: {to: \(path), prefixes: [/a/, /b/, /a/1]}}
@@ -136,9 +138,8 @@ struct RecordedPlansOnClusters {
                 }
                 guard isKnown || recorded.status == .planned else { continue }
                 compared += 1
-                let (expected, found) = (
-                    Seen(real, withGuards: state.view != nil), Seen(recorded, withGuards: state.view != nil)
-                )
+                let expected = Seen(real, withGuards: state.view != nil)
+                let found = Seen(recorded, withGuards: state.view != nil)
                 if expected != found {
                     problems.append("live: \(expected)\nrecorded: \(found)".replacing("PlaybookRecord.", with: ""))
                 }
@@ -191,7 +192,8 @@ private enum RandomPlaybook {
         if Bool.random(using: &random) {
             _ = try await client.compact(CompactRequest(revision: revision - 4, physical: true))
         }
-        let (user, role) = (pick(["ann", "no"], &random), pick(["app", "007"], &random))
+        let user = pick(["ann", "no"], &random)
+        let role = pick(["app", "007"], &random)
         _ = try? await client.userAdd(user, password: "a-long-password")
         _ = try? await client.roleAdd(role)
         _ = try await client.userGrantRole(user, role: role)
@@ -226,9 +228,13 @@ private enum RandomPlaybook {
 
     private static func step(_ file: String, _ random: inout SeededGenerator) throws -> String {
         func key() -> String { "{hex: '\(Array(Self.key(&random).utf8).map { String($0, radix: 16) }.joined())'}" }
-        let (first, second, value) = (key(), key(), "'\(pick(values, &random))'")
-        let (prefix, lease) = (pick(["/a/", "/b/", "/a/1", "/c/", "/"], &random), pick(["'71'", "'72'"], &random))
-        let (user, role) = (pick(["ann", "'no'"], &random), pick(["app", "'007'"], &random))
+        let first = key()
+        let second = key()
+        let value = "'\(pick(values, &random))'"
+        let prefix = pick(["/a/", "/b/", "/a/1", "/c/", "/"], &random)
+        let lease = pick(["'71'", "'72'"], &random)
+        let user = pick(["ann", "'no'"], &random)
+        let role = pick(["app", "'007'"], &random)
         let pairs = ["1", "10", "2"].filter { _ in Bool.random(using: &random) }.map {
             "\"/a/\($0)\": \"\(pick(values, &random))\""
         }

@@ -212,7 +212,8 @@ private struct AdviceTrial {
         }
         revision = end
         for event in events {
-            let (key, value) = (String(event.keyValue.keyText.dropFirst(prefix.count)), event.keyValue.valueText)
+            let key = String(event.keyValue.keyText.dropFirst(prefix.count))
+            let value = event.keyValue.valueText
             if event.kind == .delete {
                 if !key.hasPrefix("order/") { history.append(key) }
             } else if value != "application" {

@@ -101,7 +101,9 @@ struct InventedPlaybook {
 
     private mutating func action(_ mark: String) -> String {
         let name = name()
-        let (order, old, value) = ("'@order/\(name)", "'@old/\(name)", "'\(mark)v'")
+        let order = "'@order/\(name)"
+        let old = "'@old/\(name)"
+        let value = "'\(mark)v'"
         let retry = random.once(in: 2) ? "retry: \(Self.retry), " : ""
         switch random.number(0...8) {
         case 0: return "{\(retry)action: put, with: {key: \(order)', value: \(value)}}"

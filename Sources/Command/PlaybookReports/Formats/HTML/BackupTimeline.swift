@@ -42,7 +42,8 @@ struct BackupTimeline {
     private func mark(_ snapshot: MomentsRecord.Snapshot) -> Markup { bar("used", snapshot.taken, snapshot.taken) }
 
     private func bar(_ kind: Markup, _ from: Timestamp, _ to: Timestamp) -> Markup {
-        let (left, width) = (HTMLReport.percent(share(from)), HTMLReport.percent(share(to) - share(from)))
+        let left = HTMLReport.percent(share(from))
+        let width = HTMLReport.percent(share(to) - share(from))
         return "<div class=\"\(kind)\" title=\"\(from.minute)\" style=\"left:\(left);width:\(width)\"></div>"
     }
 }

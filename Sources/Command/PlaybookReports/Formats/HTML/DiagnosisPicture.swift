@@ -30,14 +30,16 @@ struct DiagnosisPicture {
         var shapes: [Markup] = []
         for (index, one) in members.enumerated() {
             for (second, other) in members.enumerated().dropFirst(index + 1) {
-                let (pair, hasLeader) = ([one.name, other.name], one.role == .leader || other.role == .leader)
+                let pair = [one.name, other.name]
+                let hasLeader = one.role == .leader || other.role == .leader
                 let isBroken = one.missingLinks.contains(other.id) || hasLeader && pair.contains(where: alone.contains)
                 let kind: Markup =
                     isBroken
                     ? "broken"
                     : !one.responds || !other.responds
                         ? "unseen" : hasLeader && pair.contains(where: far.contains) ? "slow" : ""
-                let (from, to) = (positions[index], positions[second])
+                let from = positions[index]
+                let to = positions[second]
                 shapes.append(
                     "<line class=\"\(kind)\" x1=\"\(from.x)\" y1=\"\(from.y)\" x2=\"\(to.x)\" y2=\"\(to.y)\"/>")
             }
@@ -66,7 +68,8 @@ struct DiagnosisPicture {
             let size = max((member.reads.count + 59) / 60, 1)
             let bars = stride(from: 0, to: member.reads.count, by: size).map { start -> Markup in
                 let part = member.reads[start..<min(start + size, member.reads.count)]
-                let (hasFailed, time) = (part.contains { $0 < 0 }, part.max() ?? 0)
+                let hasFailed = part.contains { $0 < 0 }
+                let time = part.max() ?? 0
                 let kind: Markup = hasFailed ? "lost" : time > 0.1 ? "away" : "leads"
                 let title = hasFailed ? "failed" : HumanValue.duration(time)
                 guard hasFailed || time > 0 else { return "<i class=\"none\"></i>" }

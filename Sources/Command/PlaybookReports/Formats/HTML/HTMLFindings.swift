@@ -22,7 +22,8 @@ package struct HTMLFindings {
     }
 
     private func page(_ version: String) -> HTMLPage {
-        let (name, summary) = (name, summary)
+        let name = name
+        let summary = summary
         let verdict = HTMLPage.Verdict(
             tone: record.verdict == .done ? "good" : "bad", word: summary.word, summary: summary.text)
         return HTMLPage(

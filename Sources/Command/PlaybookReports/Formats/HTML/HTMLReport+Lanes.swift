@@ -5,7 +5,8 @@ extension HTMLReport {
     var lanes: Markup {
         guard let picture = MemberLanes(record) else { return "" }
         func bar(_ span: MemberLanes.Span, _ kind: Markup, _ words: String) -> Markup {
-            let (left, width) = (span.start / picture.seconds, (span.end - span.start) / picture.seconds)
+            let left = span.start / picture.seconds
+            let width = (span.end - span.start) / picture.seconds
             let title = "\(words) for \(HumanValue.duration(span.end - span.start))"
             return """
                 <div class="bar \(kind)" role="img" title="\(title)" aria-label="\(title)" \

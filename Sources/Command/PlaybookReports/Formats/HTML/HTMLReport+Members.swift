@@ -68,7 +68,8 @@ extension HTMLReport {
 
     private func bar(_ title: String, used: Int64, free: Int64, _ largest: Int64) -> Markup {
         let share = { (bytes: Int64) in Self.percent(largest > 0 ? Double(bytes) / Double(largest) : 0) }
-        let (size, inUse) = (HumanValue.size(used &+ free), HumanValue.size(used))
+        let size = HumanValue.size(used &+ free)
+        let inUse = HumanValue.size(used)
         return """
             <span class="when">\(title)</span><div class="track"><div class="used" style="width:\(share(used))"></div>\
             <div class="free" style="width:\(share(free))"></div></div><span class="size">\(size == inUse ? size : "\(size), \(inUse) in use")</span>

@@ -31,7 +31,8 @@ struct TimelinePicture {
     private func picture(of trouble: [TimelineEvent]) -> Markup {
         guard let began = trouble.first?.first, let ended = trouble.map(\.last).max() else { return "" }
         let margin = max(ended.since(began) / 5, .seconds(5))
-        let (first, last) = (began.adding(.zero - margin), ended.adding(margin))
+        let first = began.adding(.zero - margin)
+        let last = ended.adding(margin)
         let whole = last.since(first)
         let shown =
             trouble + events.filter { [.election, .restart].contains($0.kind) && (first...last).contains($0.first) }
@@ -67,7 +68,8 @@ enum LogTimes {
 
     /// `2026-12-24 02:15:07 to 02:16:00`; the second date only if it differs.
     static func span(_ first: Timestamp, _ last: Timestamp) -> String {
-        let (start, end) = (text(first), text(last))
+        let start = text(first)
+        let end = text(last)
         return start == end ? start : "\(start) to \(start.prefix(10) == end.prefix(10) ? String(end.suffix(8)) : end)"
     }
 }
