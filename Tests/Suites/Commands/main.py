@@ -58,6 +58,7 @@ from backups.series import (
     reading,
     shared_directory,
     stale_own_backup,
+    stale_own_history,
 )
 from backups.side_faults import side_faults
 from backups.year import year
@@ -332,7 +333,8 @@ TRIALS = {
     for trial in (
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         room, year,
-        continued_encryption, plain_on_purpose, first_id_again, shared_directory, stale_own_backup,
+        continued_encryption, plain_on_purpose, first_id_again, shared_directory,
+        stale_own_backup, stale_own_history,
         encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,

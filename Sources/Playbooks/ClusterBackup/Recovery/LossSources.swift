@@ -96,11 +96,11 @@ extension LostKeysSearch {
         let members = Set((try? await client.memberList().members.map(\.id)) ?? [])
         let series = BackupIdentity.series(identities)
         let ours = series.first { $0.contains { !$0.members.isDisjoint(with: members) } }
-        if let ours, series.count > 1, folder.followed == nil {
-            let isBehind = try await header().revision < ours[0].revision
+        // A cluster that has lost no revisions still has its own history, which is newer than any backup.
+        if let ours, series.count > 1, folder.followed == nil, try await header().revision < ours[0].revision {
             let others = series.filter { $0 != ours }.map(BackupPeriod.init)
             if let doubt = BackupPeriod.doubt(
-                about: (ours[0].path, ours[0].taken), among: others, clusterIsBehind: isBehind)
+                about: (ours[0].path, ours[0].taken), among: others, clusterIsBehind: true)
             {
                 throw StepFailure(.refused, doubt.text, help: StepFailure.advice(toChooseAmong: doubt.candidates))
             }

@@ -10,8 +10,8 @@ struct BackupPeriod {
     let began: Int64
     let ended: Int64
 
-    /// Nightly jobs of neighbours are never this far apart.
-    private static let longGap: Int64 = 48 * 3_600_000
+    /// A nightly backup can be this old anyway.
+    private static let day: Int64 = 86_400_000
 
     /// - Parameter series: the backups of one cluster, the newest first.
     init(_ series: [BackupIdentity]) {
@@ -21,7 +21,7 @@ struct BackupPeriod {
     }
 
     init(_ lineage: Lineage) {
-        path = "\(lineage.histories[0].address)"
+        path = "\((lineage.newest?.history ?? lineage.histories[0]).address)"
         began = lineage.began.milliseconds
         ended = lineage.ended.milliseconds
     }
@@ -38,13 +38,14 @@ struct BackupPeriod {
         about own: (path: String, ended: Int64), among others: [BackupPeriod], clusterIsBehind: Bool
     ) -> Doubt? {
         let likely = others.filter { other in
-            let signs = [other.began >= own.ended, other.ended > own.ended + longGap, clusterIsBehind]
+            let signs = [other.began >= own.ended, other.ended > own.ended + day, clusterIsBehind]
             return other.ended > own.ended && signs.count(where: \.self) >= 2
         }
-        guard let newer = likely.max(by: { $0.ended < $1.ended }) else { return nil }
+        let newer = likely.sorted { $0.ended > $1.ended }.map(\.path)
+        guard !newer.isEmpty else { return nil }
         return Doubt(
-            "the newest backup with this cluster's ID, \(own.path), may be stale. \(newer.path) is newer and has "
-                + "another ID, so it is from another cluster, or from this cluster after a restore",
-            candidates: [own.path, newer.path])
+            "the newest backup with this cluster's ID, \(own.path), may be stale. There are newer backups from another "
+                + "cluster, or from this cluster after a restore: \(HumanValue.list(newer))",
+            candidates: [own.path] + newer)
     }
 }

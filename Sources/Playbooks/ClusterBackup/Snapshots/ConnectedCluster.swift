@@ -8,14 +8,12 @@ package struct ConnectedCluster: Sendable {
     private let id: UInt64
     private let revision: Int64
     private let members: Set<UInt64>
-    private let peerURLs: Set<String>
 
     /// - Parameter view: nil for a cluster that does not say who it is, and so has no backups of its own.
     package init(_ view: ClusterView?) {
         id = view?.id ?? 0
         revision = view?.revision ?? 0
         members = Set(view?.members.map(\.id) ?? [])
-        peerURLs = Set(view?.members.flatMap(\.peerURLs) ?? [])
     }
 
     /// Opens the newest backup of this cluster in a folder. If it has none, it opens the newest of all.
@@ -25,14 +23,6 @@ package struct ConnectedCluster: Sendable {
         _ folder: BackupFolder, _ identities: [BackupIdentity], _ source: BackupSource,
         newest: (BackupFolder, [BackupIdentity]) async throws(BackupProblem) -> OpenedBackup
     ) async throws(BackupProblem) -> OpenedBackup {
-        func open(_ backups: [BackupIdentity], _ lineages: [Lineage]) async throws(BackupProblem) -> OpenedBackup {
-            var part = folder
-            let paths = Set(backups.map(\.path))
-            part.backups = folder.backups.filter { paths.contains("\($0)") }
-            part.followed = folder.followed?.keeping(lineages.flatMap(\.histories))
-            return try await newest(part, identities.filter { paths.contains($0.path) })
-        }
-
         let series = BackupIdentity.series(identities)
         let lineages = try await folder.followed?.lineages(source.reader) ?? []
         let own = Array(series.filter(isOwn).joined())
@@ -41,12 +31,12 @@ package struct ConnectedCluster: Sendable {
             return Self.doubting(try await newest(folder, identities), among: series, lineages, in: source.name)
         }
         var unknown = identities.filter(\.members.isEmpty)
-        for later in successors(after: ended, among: series, lineages) {
-            let backup = try await open(later.backups + unknown, later.lineages)
-            if try await hasSamePeers(as: backup) { return backup }
-        }
+        var part = folder
+        part.followed = folder.followed?.keeping(lineages.filter { $0.cluster ?? id == id }.flatMap(\.histories))
         while true {
-            let backup = try await open(own + unknown, lineages.filter { $0.cluster ?? id == id })
+            let paths = Set((own + unknown).map(\.path))
+            part.backups = folder.backups.filter { paths.contains("\($0)") }
+            let backup = try await newest(part, identities.filter { paths.contains($0.path) })
             guard var choice = backup.choice else { return backup }
             // What another program has uploaded shows its cluster only after the download.
             if let index = unknown.firstIndex(where: { $0.path == choice.path }) {
@@ -71,27 +61,6 @@ package struct ConnectedCluster: Sendable {
 
     /// Whether these backups of one cluster have the IDs of this cluster.
     private func isOwn(_ series: [BackupIdentity]) -> Bool { series.contains { !$0.members.isDisjoint(with: members) } }
-
-    /// The backups of each other ID that has begun after this cluster's last backup, the newest first.
-    ///
-    /// They may be this cluster's from the time after a restore. ``hasSamePeers(as:)`` can show that.
-    private func successors(after last: Int64, among series: [[BackupIdentity]], _ lineages: [Lineage])
-        -> [(backups: [BackupIdentity], lineages: [Lineage])]
-    {
-        let ofSnapshots = series.filter { !isOwn($0) && $0.allSatisfy { $0.taken >= last } }
-            .map { (end: $0[0].taken, backups: $0, lineages: [Lineage]()) }
-        let followed = lineages.filter { $0.cluster ?? id != id && $0.began.milliseconds >= last && $0.newest != nil }
-            .map { (end: $0.ended.milliseconds, backups: [BackupIdentity](), lineages: [$0]) }
-        return (ofSnapshots + followed).sorted { $0.end > $1.end }.map { ($0.backups, $0.lineages) }
-    }
-
-    /// Whether a member in a backup has a peer URL of this cluster.
-    private func hasSamePeers(as backup: OpenedBackup) async throws(BackupProblem) -> Bool {
-        let members = try await backup.read(damage: .checkedByWork) { database throws(SnapshotError) in
-            try database.members()
-        }
-        return !peerURLs.isDisjoint(with: members.flatMap(\.peerURLs))
-    }
 
     /// The newest backup of all, with a doubt if the folder has several clusters.
     private static func doubting(

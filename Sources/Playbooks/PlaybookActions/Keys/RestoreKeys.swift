@@ -21,13 +21,12 @@ struct RestoreKeys: Action, ReadsFiles {
         exists with another value is kept, unless existing: overwrite is set. All other keys of the cluster stay unchanged.
 
         If from is a directory, the step uses the newest backup of the connected cluster, and warns if another \
-        cluster has a newer one. A restore can change the cluster's ID. So if all backups of another ID are newer, the \
-        step opens the newest, and uses it if it has a peer URL of this cluster.
+        cluster has a newer one. It is refused, and names the candidates, if the directory has backups of several \
+        other clusters and none of this one.
 
-        The step is refused, and names the candidates, if the directory has backups of several other clusters and none \
-        of this one. It is also refused if this cluster's backup may be stale. That is so if another ID has a newer \
-        backup, and two of these statements are true: all backups of that ID are newer; its newest backup is over \
-        48 hours newer; the cluster has a lower revision than its own backup.
+        A restore can change the cluster's ID for a while, so a newer backup with another ID may be this cluster's too. \
+        The step is therefore also refused if two of these signs are present: all backups of the other ID are newer \
+        than this cluster's; one of them is more than a day newer; the cluster has a lower revision than its own backup.
 
         A key that had a lease gets that lease again if it still exists, and if the user may write its other keys. \
         Otherwise a key that is overwritten keeps its current lease. Any other such key is left out, so that a lock or \

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import re
 import shutil
 import threading
 import time
@@ -154,7 +155,10 @@ def first_id_again():
         night(cluster)
         start_empty(cluster)
         assert b"june" in cluster.tool("diff", "backups", "--values")
-        cluster.tool("do", "restore-keys", "from=backups", "prefix=/")
+        june = f"from=backups/{files(cluster)[-1].name}"
+        cluster.tool("do", "restore-keys", "from=backups", "prefix=/", code=3, says=june)
+        assert not cluster.ctl("get", "/month")
+        cluster.tool("do", "restore-keys", june, "prefix=/")
         assert cluster.ctl("get", "/month") == b"/month\njune\n"
 
         # After the repair, the backups of the first ID are the newest ones.
@@ -178,49 +182,79 @@ def shared_directory():
         cluster.ctl("put", "/own", "1")
         other.ctl("put", "/foreign", "1")
         night(cluster)
-        night(cluster, "--endpoints", other.urls[0])
+        # The neighbour's backups need not be readable.
+        night(cluster, "--endpoints", other.urls[0], *ENCRYPTED)
         expect_own()
-
-        # Once both have had backups at the same time, the neighbour's need not be readable.
         night(cluster)
         night(cluster, "--endpoints", other.urls[0], *ENCRYPTED)
         expect_own()
 
 
 def stale_own_backup():
-    """Another ID with other peer URLs can be this cluster after a restore. Then only the operator can choose."""
-    with Cluster() as cluster, Cluster() as other:
+    """Another ID can be this cluster after a restore. If that is likely, only the operator can choose."""
+    with Cluster() as cluster, Cluster() as other, Cluster() as third:
         for _ in range(50):
             cluster.ctl("put", "/key", "own")
         other.ctl("put", "/key", "other")
-        cluster.ctl("snapshot", "save", "own.db")
-        other.ctl("snapshot", "save", str(cluster.folder / "other.db"))
+        for name, source in ("own", cluster), ("other", other), ("third", third):
+            source.ctl("snapshot", "save", str(cluster.folder / f"{name}.db"))
+        commands = {
+            "restore-keys": ("do", "restore-keys", "prefix=/", "from=backups"),
+            "undelete": ("undelete", "/key", "--from", "backups"),
+        }
 
-        def check(days_of_other, is_refused):
+        def check(refusing=(), **days):
             """The cluster's own backup is from 10 January."""
             shutil.rmtree(cluster.folder / "backups", ignore_errors=True)
             (cluster.folder / "backups").mkdir()
-            names = {}
-            for source, day in ("own", 10), *(("other", day) for day in days_of_other):
-                names[source] = f"backups/etcd-202001{day:02}T000000Z.db"
-                shutil.copyfile(cluster.folder / f"{source}.db", cluster.folder / names[source])
-            for words in ("do", "restore-keys", "prefix=/", "from=backups"), ("undelete", "/key", "--from", "backups"):
+            newest = {}
+            for source, its_days in (days | {"own": [10]}).items():
+                for day in its_days:
+                    newest[source] = f"backups/etcd-202001{day:02}T000000Z.db"
+                    shutil.copyfile(cluster.folder / f"{source}.db", cluster.folder / newest[source])
+            for name, words in commands.items():
                 cluster.ctl("del", "/key")
                 ended = cluster.run(TOOL, *words, "--yes", "--quiet")
-                assert ended.returncode == (3 if is_refused else 0), (days_of_other, ended)
-                assert cluster.ctl("get", "/key") == (b"" if is_refused else b"/key\nown\n"), (days_of_other, words)
-                assert not is_refused or all(name.encode() in ended.stderr for name in names.values()), ended
+                result = ended.returncode, cluster.ctl("get", "/key")
+                assert result == ((3, b"") if name in refusing else (0, b"/key\nown\n")), (days, ended)
+                assert name not in refusing or all(path.encode() in ended.stderr for path in newest.values()), ended
 
-        check([11], is_refused=False)
-        check([9, 16], is_refused=False)
-        check([11, 16], is_refused=True)
+        check(other=[11])
+        check(other=[9, 16])
+        check(other=[11, 12], refusing=["restore-keys"])
         start_empty(cluster)
-        check([9], is_refused=False)
-        check([9, 11], is_refused=False)
-        check([11], is_refused=True)
-        check([9, 16], is_refused=True)
-        cluster.tool("do", "restore-keys", "prefix=/", "from=backups/etcd-20200116T000000Z.db")
-        assert cluster.ctl("get", "/key") == b"/key\nother\n"
+        check(other=[9])
+        check(other=[9, 11])
+        check(other=[11], refusing=commands)
+        check(other=[9, 16], refusing=commands)
+        check(other=[15], third=[9, 16], refusing=commands)
+        # A command that prefers no cluster offers each one.
+        cluster.tool("diff", "backups", code=3, says="specify only backups/etcd-20200110T000000Z.db")
+
+
+def stale_own_history():
+    """The refusal names the last history of the other ID, and not its first."""
+    with Cluster() as cluster:
+
+        def follow(value, count):
+            for _ in range(5):
+                cluster.ctl("put", "/key", value)
+            process, _ = cluster.follow(TOOL, "follow", "--to", "followed", "--state-dir", value)
+            stored = "followed/*/snapshots/0*.db"
+            eventually("a snapshot is stored", lambda: len(list(cluster.folder.glob(stored))) == count)
+            process.terminate()
+            process.wait()
+
+        follow("first", 1)
+        restore_with_new_id(cluster)
+        follow("second", 2)
+        follow("third", 3)
+        start_empty(cluster)
+        ended = cluster.run(TOOL, "do", "restore-keys", "prefix=/", "from=followed", "--yes")
+        assert ended.returncode == 3, ended
+        offer = re.findall(r"from=\S+", ended.stderr.decode())[-1]
+        cluster.tool("do", "restore-keys", "prefix=/", offer)
+        assert cluster.ctl("get", "/key") == b"/key\nthird\n"
 
 
 def encryption():
