@@ -24,8 +24,9 @@ struct UndeleteCommand: ClusterCommand {
             snapshot, a directory with snapshots, or a continuous backup. At a terminal you choose from the list, \
             see the plan, and confirm it. Nothing else is changed.
 
-            In a directory that several clusters share, the command uses this cluster's snapshots. If the cluster has a \
-            lower revision than they have, and newer ones with another cluster ID may be its own, you must name a file.
+            In a directory that several clusters share, the command uses this cluster's snapshots. If they may be stale, \
+            by the signs that "etcd-playbook actions restore-keys" lists, it asks you to name a file. If you name no \
+            keys and the cluster still has its own history, it only warns.
 
             The command lists incidents, each with the command that undoes it. --yes undoes an incident only if it is \
             the only one in the selection that is not undone yet. Otherwise, it lists them and exits with 3. To restore \

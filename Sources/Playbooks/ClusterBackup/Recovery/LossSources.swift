@@ -96,14 +96,8 @@ extension LostKeysSearch {
         let members = Set((try? await client.memberList().members.map(\.id)) ?? [])
         let series = BackupIdentity.series(identities)
         let ours = series.first { $0.contains { !$0.members.isDisjoint(with: members) } }
-        // A cluster that has lost no revisions still has its own history, which is newer than any backup.
-        if let ours, series.count > 1, folder.followed == nil, try await header().revision < ours[0].revision {
-            let others = series.filter { $0 != ours }.map(BackupPeriod.init)
-            if let doubt = BackupPeriod.doubt(
-                about: (ours[0].path, ours[0].taken), among: others, clusterIsBehind: true)
-            {
-                throw StepFailure(.refused, doubt.text, help: StepFailure.advice(toChooseAmong: doubt.candidates))
-            }
+        if let ours, series.count > 1, folder.followed == nil {
+            try await expectCurrent(ours[0], beside: series.filter { $0 != ours }.map(BackupPeriod.init))
         }
         let others = ours.map { ours in
             NewestBackups(identities).backups.contains(where: ours.contains) ? identities : ours
@@ -149,6 +143,20 @@ extension LostKeysSearch {
             + (stretches.map(LossSource.changes) + states.map { .state($0.state) } + snapshots).sorted {
                 $0.end > $1.end
             }
+    }
+
+    /// Refuses the cluster's newest backup if it is probably stale, and otherwise names a newer one of another ID.
+    private func expectCurrent(_ own: BackupIdentity, beside others: [BackupPeriod]) async throws(StepFailure) {
+        guard let newer = others.max(by: { $0.ended < $1.ended }), newer.ended > own.taken else { return }
+        let isBehind = try await header().revision < own.revision
+        // Otherwise the keys come from the cluster's own history first, which a refusal would withhold.
+        let needsBackup = namesKeys || isBehind
+        if needsBackup,
+            let doubt = BackupPeriod.doubt(about: (own.path, own.taken), among: others, clusterIsBehind: isBehind)
+        {
+            throw StepFailure(.refused, doubt.text, help: StepFailure.advice(toChooseAmong: doubt.candidates))
+        }
+        display.warn("\(newer.skipped); \(BackupPeriod.advice)")
     }
 
     /// The changes that the cluster still has; with those of a follower before them, if there is no gap in between.

@@ -26,6 +26,10 @@ struct BackupPeriod {
         ended = lineage.ended.milliseconds
     }
 
+    /// Says that an older backup is used instead of this one.
+    var skipped: String { "a newer backup is skipped: \(path) has another cluster ID" }
+    static let advice = "to use it, specify its path"
+
     /// Refuses to choose if the newest backup with the connected cluster's ID is probably stale.
     ///
     /// A restore can give a cluster a new ID, and its flags can later give it the first ID again. The backups from the

@@ -107,7 +107,7 @@ struct NewestBackups {
                 """
                 the directory also has backups from another cluster, or from this cluster before a restore; the newest \
                 is \($0.path)
-                """, candidates: [chosen.path] + rivals.map(\.path))
+                """, candidates: ([chosen] + rivals.reversed() + predecessors).map(\.path))
         }
         if let before = backups[(index + 1)...].first(where: { !$0.members.isEmpty }), !chosen.members.isEmpty,
             before.revision > chosen.revision

@@ -1,6 +1,7 @@
 import BackupStorage
 package import ClusterObservation
 import EtcdSnapshot
+import PlaybookLanguage
 import PlaybookRecord
 
 /// The cluster that a backup is restored into. Other clusters can have backups in the same folder.
@@ -51,9 +52,10 @@ package struct ConnectedCluster: Sendable {
                 about: (choice.path, ended), among: others, clusterIsBehind: revision < choice.revision ?? 0)
             {
                 choice.doubts.insert(doubt, at: 0)
+            } else if let later = others.filter({ $0.began > ended }).max(by: { $0.ended < $1.ended }) {
+                choice.successor = Attention(.otherClusterBackups, later.skipped, help: BackupPeriod.advice)
             } else if let newer = others.max(by: { $0.ended < $1.ended }), newer.ended > choice.time.milliseconds {
-                choice.gaps.append(
-                    "a newer backup is skipped: \(newer.path) has another cluster ID; to use it, specify its path")
+                choice.gaps.append("\(newer.skipped); \(BackupPeriod.advice)")
             }
             return OpenedBackup(backup.file, name: backup.name, choice: choice)
         }

@@ -46,6 +46,8 @@ package final class OpenedBackup: Sendable {
         /// The last backup of each cluster that was backed up here before this one, for whoever restores it. A restore
         /// changes the ID of a cluster, so they are usual, and stop nothing.
         package var predecessors: [Attention] = []
+        /// The skipped backup of an ID that began after the chosen one, and so may be this cluster's after a restore.
+        package var successor: Attention?
     }
 
     /// What to do if the digest of a snapshot does not match.

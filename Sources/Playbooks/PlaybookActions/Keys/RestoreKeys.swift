@@ -25,8 +25,9 @@ struct RestoreKeys: Action, ReadsFiles {
         other clusters and none of this one.
 
         A restore can change the cluster's ID for a while, so a newer backup with another ID may be this cluster's too. \
-        The step is therefore also refused if two of these signs are present: all backups of the other ID are newer \
-        than this cluster's; one of them is more than a day newer; the cluster has a lower revision than its own backup.
+        If there is one, the step is also refused if two of these signs are present: all backups of that ID are newer \
+        than this cluster's; one of them is more than a day newer; the cluster has a lower revision than its own backup. \
+        With only the first sign, the report has the entry other-cluster-backups.
 
         A key that had a lease gets that lease again if it still exists, and if the user may write its other keys. \
         Otherwise a key that is overwritten keeps its current lease. Any other such key is left out, so that a lock or \

@@ -181,6 +181,7 @@ extension OpenedBackup {
         guard let choice else { return [] }
         let source = "uses \(choice.path)" + (choice.revision.map { ", revision \($0)" } ?? "") + ", of \(choice.time)"
         return ([source] + (choice.moment?.notes ?? [])).asNotes + choice.gaps.map(StepNote.warning)
+            + [choice.successor].compactMap(\.self).map(StepNote.init)
     }
 }
 

@@ -172,10 +172,10 @@ def first_id_again():
 def shared_directory():
     """`restore-keys` takes the cluster's own backup, and names a neighbour's newer one."""
 
-    def expect_own():
+    def expect_own(*words):
         cluster.ctl("del", "/own")
         newest = files(cluster)[-1].name
-        cluster.tool("do", "restore-keys", "from=backups", "prefix=/", says=f"{newest} has another cluster ID")
+        cluster.tool("do", "restore-keys", "from=backups", "prefix=/", *words, says=f"{newest} has another cluster ID")
         assert cluster.ctl("get", "--prefix", "/") == b"/own\n1\n"
 
     with Cluster() as cluster, Cluster() as other:
@@ -184,7 +184,8 @@ def shared_directory():
         night(cluster)
         # The neighbour's backups need not be readable.
         night(cluster, "--endpoints", other.urls[0], *ENCRYPTED)
-        expect_own()
+        # So far, they could be this cluster's after a restore, so a scheduler hears of them too.
+        expect_own("--quiet")
         night(cluster)
         night(cluster, "--endpoints", other.urls[0], *ENCRYPTED)
         expect_own()
@@ -221,7 +222,12 @@ def stale_own_backup():
 
         check(other=[11])
         check(other=[9, 16])
-        check(other=[11, 12], refusing=["restore-keys"])
+        check(other=[11, 12], refusing=commands)
+        # The cluster's own history does not depend on the backups.
+        cluster.ctl("put", "/new", "latest")
+        cluster.ctl("del", "/new")
+        cluster.tool("undelete", "--prefix", "/n", "--from", "backups", "--yes", says="a newer backup is skipped")
+        assert cluster.ctl("get", "/new") == b"/new\nlatest\n"
         start_empty(cluster)
         check(other=[9])
         check(other=[9, 11])
@@ -229,6 +235,7 @@ def stale_own_backup():
         check(other=[9, 16], refusing=commands)
         check(other=[15], third=[9, 16], refusing=commands)
         # A command that prefers no cluster offers each one.
+        check(other=[11, 14], third=[12, 13], refusing=commands)
         cluster.tool("diff", "backups", code=3, says="specify only backups/etcd-20200110T000000Z.db")
 
 
