@@ -165,6 +165,18 @@ def empty_defaults(scene):
     assert "/t/old/1" in scene.etcd.keys()
 
 
+def other_branch(scene):
+    """The plan cannot know the copies of leased keys, so it announces the writes of both branches."""
+    scene.etcd.call("lease/grant", ID=7, TTL=3600)
+    scene.etcd.put("/from/mode", "red", 7)
+    branches = {"then": [{"put": {"key": "/then", "value": "1"}}, {"delete": {"key": "/gone"}}]}
+    compare = {"if": [{"key": "/to/mode", "value": {"eq": "red"}}]}
+    scene.write("main", [step("mirror", prefix="/from/", to_prefix="/to/"), step("txn", **compare, **branches)])
+    scene.expect(0, "plan", "main.yaml", "--out", "main.plan", says=["key /then", "key /gone", "may differ"])
+    scene.expect(0, "run", "main.plan", "--yes")
+    assert scene.etcd.keys()["/then"] == "1"
+
+
 def doubts_of_a_recorded_state(scene):
     access = step("auth-bootstrap", users=[{"name": "root", "password": {"env": "ROOT"}, "roles": ["root"]}])
     migration = [
@@ -319,7 +331,8 @@ def resumed_transport(scene):
 
 
 SCENES = [
-    empty_value_on_each_way, empty_value_in_each_action, empty_defaults, doubts_of_a_recorded_state, missing_passwords,
+    empty_value_on_each_way, empty_value_in_each_action, empty_defaults, other_branch,
+    doubts_of_a_recorded_state, missing_passwords,
     leases_without_values, sizes, long_loops, resumed_limits, resumed_transport,
 ]
 

@@ -163,19 +163,13 @@ struct Transaction: Action, ReadsKeys, HasMomentaryOutputs, AcceptsPlaceholders 
 
     // An earlier step can also make the server choose the other branch.
     func possibleEffects(_ seen: Observation, after earlier: EarlierSteps) -> [Effect] {
-        if earlier.leaveKeysUnknown {
-            return fields.txn.writes().flatMap { write -> [Effect] in
-                switch write.operation {
-                case .put(let request): [KeyRange.key(request.key).possibleWrite(write.path)]
-                case .delete(let request): request.range.possibleDeletion(write.path) { _ in true }
-                case .get, .txn: []
-                }
-            }
-        }
-        guard reads.contains(where: earlier.touch) else { return [] }
+        guard earlier.leaveKeysUnknown || reads.contains(where: earlier.touch) else { return [] }
         return fields.txn.writes().flatMap { write -> [Effect] in
-            guard case .delete(let request) = write.operation, !request.range.isSingleKey else { return [] }
-            return request.range.possibleDeletion(write.path) { _ in true }
+            switch write.operation {
+            case .put(let request): [KeyRange.key(request.key).possibleWrite(write.path)]
+            case .delete(let request): request.range.possibleDeletion(write.path) { _ in true }
+            case .get, .txn: []
+            }
         }
     }
 
