@@ -119,6 +119,7 @@ class Playbook:
                 prefix=first,
                 to_prefix=second,
                 prune=self.random.random() < 0.5,
+                allow_empty=True,
             ),
             lambda: step("lease-revoke", id=f"{LEASE:x}"),
         ]

@@ -53,7 +53,7 @@ struct DistributionTests {
             try await eventually("the cluster has a leader, and knows of the loss") {
                 let ended = try await plane.run("etcd-playbook run check.yaml --context this-node", on: plane.nodes[0])
                 try #require(ended.code != 0, "\(ended)")
-                return ended.output.contains("replace-member")
+                return ended.output.contains("back first; diagnose looks for the cause")
             }
         }
     }
