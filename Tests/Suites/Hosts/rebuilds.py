@@ -386,7 +386,7 @@ def rebuild_from_loopback():
 
 def install_killer():
     """Builds the library with which the Swift tests kill the command at a line of its journal."""
-    with open(f"{HERE}/../../Command/CommandTests/LineKiller.swift") as file:
+    with open(f"{HERE}/../../Command/CommandTests/Support/LineKiller.swift") as file:
         source = file.read().split('#"""')[1].split('"""#')[0]
     with tempfile.NamedTemporaryFile() as library:
         command = [shutil.which("clang") or "cc", "-shared", "-fPIC", "-xc", "-o", library.name, "-"]

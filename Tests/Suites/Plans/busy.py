@@ -98,6 +98,8 @@ class Run:
     end: dict
     gained: set
     lost: set
+    # The keys that it has written with a lease.
+    leased: set
 
     def writes(self):
         return {(name, key, new) for name, key, _, new in self.changes}
@@ -114,11 +116,13 @@ class Run:
 
 
 class Trial:
-    def __init__(self, seed, command, members, folder, has_v2):
+    def __init__(self, seed, command, members, folder, has_v2, leased_in_backup=()):
+        self.leased_in_backup = leased_in_backup
         self.seed, self.command, self.members, self.folder = seed, command, members, folder
         self.etcd, self.playbook = members[0], Playbook(random.Random(seed), has_v2)
         # The keys that others have written, and whether the history can still show what they had before.
         self.written, self.is_compacted = set(), False
+        self.has_expired = False
 
     def tool(self, *arguments):
         environment = {"ETCDCTL_ENDPOINTS": self.etcd.endpoint, "HOME": str(self.folder), **PASSWORDS}
@@ -159,6 +163,7 @@ class Trial:
             if kind == "expiry":
                 # The leader ends an expired lease with this request.
                 etcd.call("lease/revoke", ID=LEASE)
+                self.has_expired = True
             elif kind == "compaction":
                 etcd.call("kv/compaction", revision=etcd.mark())
                 self.is_compacted = True
@@ -190,7 +195,8 @@ class Trial:
         start, access, revision = etcd.keys(), etcd.access(), etcd.mark()
         record = self.tool("run", file, "--confirm", "p")
         keys, name, changes, after = dict(start), None, [], {}
-        for event in etcd.history(revision):
+        history = etcd.history(revision)
+        for event in history:
             if event.key == "step":
                 after.setdefault(name, []).append(dict(keys))
                 name = event.value
@@ -199,7 +205,8 @@ class Trial:
                 keys[event.key] = event.value
         after.setdefault(name, []).append(keys)
         now = etcd.access()
-        return Run(record, changes, start, after, keys, now - access, access - now)
+        leased = {event.key for event in history if event.is_leased}
+        return Run(record, changes, start, after, keys, now - access, access - now, leased)
 
     def problems(self, counts):
         self.prepare()
@@ -226,8 +233,11 @@ class Trial:
         if made.record["exitCode"] == 0 and is_known:
             # A copy has the last letter of its source, unless a single key is renamed.
             expired = {key[-1] for key in self.leased if made.start.get(key) != reviewed.start[key]}
+            left_out = str([one for one in made.record["attention"] if one["code"] == "restore-incomplete"])
             for key, value in {key: new for _, key, _, new in reviewed.changes}.items():
                 is_excused = key[-1] in expired or expired and "rename" in self.playbook.actions
+                # A key of the backup whose lease has ended is left out, but never in silence.
+                is_excused = is_excused or self.has_expired and key in self.leased_in_backup and key in left_out
                 if made.end.get(key) != value and not (value and is_excused):
                     yield f"MISSING: {key} is {made.end.get(key)}, and was reviewed as {value}"
         is_same_result = all(
@@ -235,6 +245,8 @@ class Trial:
             for name, key, new in reviewed.writes() - wanted.writes()
         )
         is_reviewed = wanted.course() <= reviewed.course() and not any(unreviewed(wanted, reviewed))
+        # Another client's key would expire, even if it keeps its value.
+        is_reviewed = is_reviewed and self.written.isdisjoint(wanted.leased)
         if refusal and is_same_result and is_reviewed and not prunes_unforeseen(plan, made):
             # After a compaction, nobody can know that a key was given the value that it had.
             if not (self.is_compacted and any(key in self.written for _, key, _, _ in wanted.changes)):
@@ -290,7 +302,7 @@ def main():
         older.prepare()
         older.tool("snapshot", "save", "old.db")
         for seed in range(arguments.first, arguments.first + arguments.count):
-            trial = Trial(seed, command, members, Path(tempfile.mkdtemp(dir=top)), has_v2)
+            trial = Trial(seed, command, members, Path(tempfile.mkdtemp(dir=top)), has_v2, older.leased)
             untried -= trial.playbook.actions
             if problems := list(trial.problems(counts)):
                 counts["failed seeds"] += 1

@@ -23,6 +23,7 @@ class Event:
     key: str
     value: str | None
     existed: bool
+    is_leased: bool = False
 
 
 class Etcd:
@@ -76,6 +77,7 @@ class Etcd:
                             decoded(pair["key"]),
                             value,
                             is_deletion or pair["version"] != "1",
+                            "lease" in pair,
                         )
                     )
         raise OSError("the watch has ended early")
