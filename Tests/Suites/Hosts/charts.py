@@ -205,6 +205,8 @@ def lose_and_restore(tool, upgrade):
     expect(log, "[mass-deletion]", "the exit code is 6")
     name = re.search(r"next: etcd-playbook snapshot fetch shop/maintenance-backup (\S+)", log)[1]
     commands = re.sub(r"etcd-\w+\.db", name, block(PAGE, "snapshot fetch"))
+    # Earlier trials leave a file with this name.
+    on("m1", "rm -f backup.db")
     output = on("m1", commands.replace("etcd-playbook ", f"{tool} "))
     assert name in output and on("m1", listing) == before, output
     on("m1", "! kubectl -n shop get pods -o name | grep -e -fetch-")
