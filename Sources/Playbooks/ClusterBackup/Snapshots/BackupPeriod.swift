@@ -20,8 +20,10 @@ struct BackupPeriod {
         ended = series[0].taken
     }
 
-    init(_ lineage: Lineage) {
-        path = "\((lineage.newest?.history ?? lineage.histories[0]).address)"
+    /// Nil if the lineage has no snapshot, and so nothing that can be restored.
+    init?(_ lineage: Lineage) {
+        guard let newest = lineage.newest else { return nil }
+        path = "\(newest.history.address)"
         began = lineage.began.milliseconds
         ended = lineage.ended.milliseconds
     }

@@ -47,7 +47,7 @@ package struct ConnectedCluster: Sendable {
             }
             let others =
                 series.filter { !isOwn($0) }.map(BackupPeriod.init)
-                + lineages.filter { $0.cluster ?? id != id }.map(BackupPeriod.init)
+                + lineages.filter { $0.cluster ?? id != id }.compactMap(BackupPeriod.init)
             if let doubt = BackupPeriod.doubt(
                 about: (choice.path, ended), among: others, clusterIsBehind: revision < choice.revision ?? 0)
             {

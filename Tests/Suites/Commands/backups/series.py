@@ -253,6 +253,7 @@ def stale_own_history():
             process.wait()
 
         follow("first", 1)
+        own = set(cluster.folder.glob("followed/*/snapshots"))
         restore_with_new_id(cluster)
         follow("second", 2)
         follow("third", 3)
@@ -262,6 +263,13 @@ def stale_own_history():
         offer = re.findall(r"from=\S+", ended.stderr.decode())[-1]
         cluster.tool("do", "restore-keys", "prefix=/", offer)
         assert cluster.ctl("get", "/key") == b"/key\nthird\n"
+
+        # A follower that has not stored its first snapshot has no backup to offer.
+        for snapshots in set(cluster.folder.glob("followed/*/snapshots")) - own:
+            shutil.rmtree(snapshots)
+        cluster.ctl("del", "/key")
+        cluster.tool("do", "restore-keys", "prefix=/", "from=followed")
+        assert cluster.ctl("get", "/key") == b"/key\nfirst\n"
 
 
 def encryption():
