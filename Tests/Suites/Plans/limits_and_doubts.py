@@ -166,15 +166,44 @@ def empty_defaults(scene):
 
 
 def other_branch(scene):
-    """The plan cannot know the copies of leased keys, so it announces the writes of both branches."""
-    scene.etcd.call("lease/grant", ID=7, TTL=3600)
-    scene.etcd.put("/from/mode", "red", 7)
+    """The plan cannot know what a following mirror copies, so it announces all writes that later steps can make."""
+    scene.etcd.put("/from/mode", "red")
     branches = {"then": [{"put": {"key": "/then", "value": "1"}}, {"delete": {"key": "/gone"}}]}
     compare = {"if": [{"key": "/to/mode", "value": {"eq": "red"}}]}
-    scene.write("main", [step("mirror", prefix="/from/", to_prefix="/to/"), step("txn", **compare, **branches)])
-    scene.expect(0, "plan", "main.yaml", "--out", "main.plan", says=["key /then", "key /gone", "may differ"])
-    scene.expect(0, "run", "main.plan", "--yes")
-    assert scene.etcd.keys()["/then"] == "1"
+    mirror = step("mirror", prefix="/from/", to_prefix="/to/", follow="1s")
+    scene.write("main", [mirror, step("txn", **compare, **branches), step("rename", key="/to/mode", to="/live")])
+    announced = ["key /then", "key /gone", "key /live", "may differ"]
+    scene.expect(0, "plan", "main.yaml", "--out", "main.plan", says=announced)
+    scene.expect(0, "run", "main.plan", "--confirm", "main")
+    assert (scene.etcd.keys()["/then"], scene.etcd.keys()["/live"]) == ("1", "red")
+
+
+def leased_copies(scene):
+    """The plan knows the copies of leased keys, so a branch that is not taken needs no confirmation."""
+    scene.etcd.call("lease/grant", ID=7, TTL=3600)
+    scene.etcd.put("/from/mode", "red", 7)
+    branches = {"then": [{"put": {"key": "/then", "value": "1"}}], "else": [{"delete": {"prefix": "/to/"}}]}
+    later = [
+        step("mirror", prefix="/from/", to_prefix="/to/"),
+        step("txn", **{"if": [{"key": "/to/mode", "value": {"eq": "red"}}]}, **branches),
+        deletion("/to/scratch/"),
+        step("put", key="/to/mode", value="blue", ignore_lease=True),
+        step("put", key="/to/mode", value="green"),
+    ]
+    new_lease = [
+        {"id": "new", **step("lease-grant", ttl="1h")},
+        step("put", key="/from/mode", value="red", lease="${{ steps.new.outputs.id }}"),
+    ]
+    for steps in later, new_lease + later:
+        scene.write("main", steps)
+        scene.expect(0, "plan", "main.yaml", "--out", "main.plan", says=["key /then"], omits=["may differ", "7eee"])
+        scene.expect(0, "run", "main.plan", "--yes")
+        assert scene.etcd.keys()["/then"] == "1"
+        scene.expect(0, "del", "/then")
+
+    # Only the run reads how long the new leases live.
+    scene.write("main", [step("mirror", prefix="/from/", to_prefix="/other/"), step("lease-list")])
+    scene.expect(0, "plan", "main.yaml", says=["may differ"])
 
 
 def doubts_of_a_recorded_state(scene):
@@ -331,7 +360,7 @@ def resumed_transport(scene):
 
 
 SCENES = [
-    empty_value_on_each_way, empty_value_in_each_action, empty_defaults, other_branch,
+    empty_value_on_each_way, empty_value_in_each_action, empty_defaults, other_branch, leased_copies,
     doubts_of_a_recorded_state, missing_passwords,
     leases_without_values, sizes, long_loops, resumed_limits, resumed_transport,
 ]

@@ -35,7 +35,7 @@ extension AttentionCode {
         case .revisionFell:
             "The revision is lower than that of the previous backup, as after a restore. Only the backup that first sees the loss says so."
         case .otherClusterBackups:
-            "The directory holds backups of another cluster, or of this cluster before a restore, which `keep` never deletes. The first backup of a cluster there says so, and so does a step that restores from the directory."
+            "The directory holds backups of another cluster, or of this cluster with another ID, which `keep` never deletes. The first backup of a cluster there says so, and so does a step that restores from the directory."
         case .backupNotCompared:
             "The cluster has a quorum, but its keys could not be compared with those of its last backup, so a mass deletion may be missed."
         case .deletedForRoom: "A held backup, or the newest one, was deleted to free space for a new backup."

@@ -25,7 +25,7 @@ struct UndeleteCommand: ClusterCommand {
             see the plan, and confirm it. Nothing else is changed.
 
             In a directory that several clusters share, the command uses this cluster's snapshots. If they may be stale, \
-            by the signs that "etcd-playbook actions restore-keys" lists, it asks you to name a file. If you name no \
+            by the signs that "etcd-playbook explain restore-keys" lists, it asks you to name a file. If you name no \
             keys and the cluster still has its own history, it only warns.
 
             The command lists incidents, each with the command that undoes it. --yes undoes an incident only if it is \

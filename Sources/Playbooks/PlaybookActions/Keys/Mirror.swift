@@ -123,8 +123,11 @@ struct Mirror: Action, HasMomentaryOutputs {
                 edits.add(write.edit)
             }
         }
-        // The model does not have the new leases.
-        seen.edits = grantsLeases(seen) ? .unknown : edits
+        if grantsLeases(seen), edits.isKept {
+            let leases = copiedLeases(isInOneCluster: seen.isInOneCluster)
+            for lease in seen.sourceLeases { edits.add(.copy(lease: leases.ofCopy(lease))) }
+        }
+        seen.edits = edits
         return seen
     }
 

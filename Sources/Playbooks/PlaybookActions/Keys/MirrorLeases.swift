@@ -27,6 +27,7 @@ struct MirrorLeases {
     /// The ID of the new lease for the copies of a lease's keys in the same cluster. It follows from the source's lease
     /// and the destination, so that a repeated or resumed step finds its earlier leases again.
     static func id(for lease: Int64, below prefix: [UInt8]) -> Int64 {
+        if Placeholder.isID(lease) { return Placeholder.id(ofCopiesOf: lease) }
         let digest = SHA256Hasher.hash(Array("\(lease) ".utf8) + prefix)
         return max(digest.prefix(8).reduce(0) { $0 << 8 | Int64($1) } & .max, 1)
     }

@@ -158,7 +158,7 @@ struct Rename: Action, ReadsKeys {
 
     func possibleEffects(_ seen: Found, after earlier: EarlierSteps) -> [Effect] {
         if earlier.leaveKeysUnknown { return [new.possibleWrite("write")] }
-        return old.possibleDeletion("delete", earlier.touch)
+        return old.possibleDeletion("delete", earlier.touch).flatMap { [new.possibleWrite("write"), $0] }
     }
 
     func act(

@@ -11,6 +11,8 @@ struct ClusterModel: Sendable {
     private(set) var keys = KeyOverlay()
     /// The times to live of the leases that were granted, in seconds; 0 for one that was revoked.
     private(set) var leases: [Int64: Int64] = [:]
+    /// The leases that exist with an unknown time to live, unless ``leases`` has them.
+    private(set) var copiedLeases: Set<Int64> = []
     private(set) var access: [AuthChange] = []
     /// The revision to which an earlier step compacts; nil if none does.
     private(set) var compactedTo: Int64?
@@ -67,6 +69,9 @@ struct ClusterModel: Sendable {
             newLeases += 1
             newID = Placeholder.id(newLeases)
             leases[Placeholder.id(newLeases)] = seconds
+        case .copy(let id):
+            copiedLeases.insert(id)
+            if leases[id] == 0 { leases[id] = nil }
         case .revoke(let id): leases[id] = 0
         case .access, .member: break
         }

@@ -11,6 +11,8 @@ package struct ModelEdits: Sendable, Equatable {
         case delete(KeyRange)
         /// The id is nil if the server chooses it.
         case grant(lease: Int64?, seconds: Int64)
+        /// The step makes sure that this lease exists. Only the run reads its time to live from another lease.
+        case copy(lease: Int64)
         case revoke(lease: Int64)
         case access(AuthChange)
         /// The name of the member that the step adds.

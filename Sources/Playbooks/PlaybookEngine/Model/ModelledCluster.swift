@@ -275,12 +275,15 @@ final class ModelledCluster: ClusterSource {
 
     // MARK: Leases
 
+    private static let copiedLeases = "the leases of copied keys are \(Placeholder.words)"
+
     func hasLease(_ id: Int64) async throws(StepFailure) -> Bool {
         if let seconds = model.leases[id] { return seconds > 0 }
-        return try await base.hasLease(id)
+        return model.copiedLeases.contains(id) ? true : try await base.hasLease(id)
     }
 
     func leases() async throws(StepFailure) -> [Int64] {
+        if !model.copiedLeases.isEmpty { doubt(Self.copiedLeases) }
         let own = model.leases
         return try await base.leases().filter { own[$0] == nil } + own.filter { $0.value > 0 }.keys.sorted()
     }
@@ -292,6 +295,7 @@ final class ModelledCluster: ClusterSource {
             lease = LeaseTimeToLiveResponse(
                 header: ResponseHeader(), id: id, ttl: seconds > 0 ? seconds : -1, grantedTTL: seconds, keys: [])
         } else {
+            if model.copiedLeases.contains(id) { doubt(Self.copiedLeases) }
             lease = try await base.lease(id)
         }
         let own = model.keys.entries(in: .all).compactMap(\.pair).filter { $0.lease == id }.map(\.key)

@@ -24,6 +24,9 @@ package enum Placeholder {
     /// The id of the nth new lease or member, counted from 1.
     static func id(_ number: Int) -> Int64 { firstID + Int64(number) }
 
+    /// The id of the lease for the copies of keys whose own lease has a placeholder as its id.
+    package static func id(ofCopiesOf lease: Int64) -> Int64 { lease | 0x8000 }
+
     static func number(of id: Int64) -> Int? { id >> 16 == firstID >> 16 ? Int(id - firstID) : nil }
 
     /// The real revision behind one of the model; 0 if there is none.
