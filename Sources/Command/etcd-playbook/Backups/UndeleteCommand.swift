@@ -24,8 +24,8 @@ struct UndeleteCommand: ClusterCommand {
             snapshot, a directory with snapshots, or a continuous backup. At a terminal you choose from the list, \
             see the plan, and confirm it. Nothing else is changed.
 
-            In a directory that several clusters share, the command uses this cluster's snapshots. If they may be stale, \
-            by the signs that "etcd-playbook explain restore-keys" lists, it asks you to name a file. If you name no \
+            In a directory that several clusters share, the command uses this cluster's backups. If they may be stale, \
+            by the signs that "etcd-playbook explain restore-keys" lists, it asks you to name one. If you name no \
             keys and the cluster still has its own history, it only warns.
 
             The command lists incidents, each with the command that undoes it. --yes undoes an incident only if it is \

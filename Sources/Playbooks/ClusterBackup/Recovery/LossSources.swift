@@ -97,7 +97,8 @@ extension LostKeysSearch {
         let series = BackupIdentity.series(identities)
         let ours = series.first { $0.contains { !$0.members.isDisjoint(with: members) } }
         if let ours, series.count > 1, folder.followed == nil {
-            try await expectCurrent(ours[0], beside: series.filter { $0 != ours }.map(BackupPeriod.init))
+            let others = series.filter { $0 != ours }.map(BackupPeriod.init)
+            try await expectCurrent(BackupPeriod(ours), revision: ours[0].revision, beside: others, display)
         }
         let others = ours.map { ours in
             NewestBackups(identities).backups.contains(where: ours.contains) ? identities : ours
@@ -146,13 +147,15 @@ extension LostKeysSearch {
     }
 
     /// Refuses the cluster's newest backup if it is probably stale, and otherwise names a newer one of another ID.
-    private func expectCurrent(_ own: BackupIdentity, beside others: [BackupPeriod]) async throws(StepFailure) {
-        guard let newer = others.max(by: { $0.ended < $1.ended }), newer.ended > own.taken else { return }
-        let isBehind = try await header().revision < own.revision
+    private func expectCurrent(
+        _ own: BackupPeriod, revision: Int64, beside others: [BackupPeriod], _ display: any WorkDisplay
+    ) async throws(StepFailure) {
+        guard let newer = others.max(by: { $0.ended < $1.ended }), newer.ended > own.ended else { return }
+        let isBehind = try await header().revision < revision
         // Otherwise the keys come from the cluster's own history first, which a refusal would withhold.
         let needsBackup = namesKeys || isBehind
         if needsBackup,
-            let doubt = BackupPeriod.doubt(about: (own.path, own.taken), among: others, clusterIsBehind: isBehind)
+            let doubt = BackupPeriod.doubt(about: (own.path, own.ended), among: others, clusterIsBehind: isBehind)
         {
             throw StepFailure(.refused, doubt.text, help: StepFailure.advice(toChooseAmong: doubt.candidates))
         }
@@ -258,9 +261,10 @@ extension LostKeysSearch {
             let addresses = [last, rival].map { "\(lineages[$0].histories[0].address)" }
             throw .severalClusters(in: "\(store.address)", addresses[0], addresses[1])
         }
+        let skipped = try await laterClusters(among: lineages, than: live.clusterID, display)
         var found: [LossSource.Stretch] = []
         var states: [(LossSource.State, Bool)] = []
-        for (index, lineage) in lineages.enumerated() {
+        for (index, lineage) in lineages.enumerated() where !skipped.contains(index) {
             if let own, own != index, lineage.overlaps(lineages[own]) {
                 display.warn("\(lineage.histories[0].address) is ignored: it belongs to another cluster")
                 continue
@@ -285,6 +289,19 @@ extension LostKeysSearch {
             }
         }
         return (found, states)
+    }
+
+    /// The indices of the lineages that other cluster IDs have begun after the end of this cluster's.
+    private func laterClusters(
+        among lineages: [Lineage], than id: UInt64, _ display: any WorkDisplay
+    ) async throws(StepFailure) -> [Int] {
+        guard let own = lineages.last(where: { $0.cluster == id }), let period = BackupPeriod(own) else { return [] }
+        let later = lineages.enumerated().filter { _, other in
+            other.cluster ?? id != id && other.ended > own.ended && !other.overlaps(own)
+        }
+        let periods = later.compactMap { BackupPeriod($0.element) }
+        try await expectCurrent(period, revision: own.lastRevision, beside: periods, display)
+        return later.map(\.offset)
     }
 
     /// The id of the live cluster, and its revision.

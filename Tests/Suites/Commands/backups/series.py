@@ -258,6 +258,7 @@ def stale_own_history():
         follow("second", 2)
         follow("third", 3)
         start_empty(cluster)
+        cluster.tool("undelete", "/key", "--from", "followed", "--yes", code=3, says="may be stale")
         ended = cluster.run(TOOL, "do", "restore-keys", "prefix=/", "from=followed", "--yes")
         assert ended.returncode == 3, ended
         offer = re.findall(r"from=\S+", ended.stderr.decode())[-1]
@@ -270,6 +271,26 @@ def stale_own_history():
         cluster.ctl("del", "/key")
         cluster.tool("do", "restore-keys", "prefix=/", "from=followed")
         assert cluster.ctl("get", "/key") == b"/key\nfirst\n"
+
+
+def later_history():
+    """Another cluster has used the destination after this one. Its keys stay out of this cluster."""
+    with Cluster() as cluster, Cluster() as other:
+        for count, (source, value) in enumerate([(cluster, "own"), (other, "other")], 1):
+            source.ctl("put", "/key", value)
+            words = "--to", "followed", "--state-dir", value, "--endpoints", source.urls[0]
+            process, _ = cluster.follow(TOOL, "follow", *words)
+            stored = "followed/*/snapshots/0*.db"
+            eventually("a snapshot is stored", lambda count=count: len(list(cluster.folder.glob(stored))) == count)
+            process.terminate()
+            process.wait()
+            # The name of a history has whole seconds.
+            time.sleep(1)
+        cluster.ctl("del", "/key")
+        cluster.ctl("put", "/later", "1")
+        cluster.ctl("compact", str(cluster.revision()))
+        cluster.tool("undelete", "/key", "--from", "followed", "--yes", says="a newer backup is skipped")
+        assert cluster.ctl("get", "/key") == b"/key\nown\n"
 
 
 def encryption():
