@@ -201,6 +201,19 @@ def leased_copies(scene):
         assert scene.etcd.keys()["/then"] == "1"
         scene.expect(0, "del", "/then")
 
+    # The lease of a copy can be revoked, although it does not exist yet.
+    source = Scene(tempfile.mkdtemp(dir=scene.folder))
+    try:
+        source.etcd.call("lease/grant", ID=8, TTL=3600)
+        source.etcd.put("/far/key", "1", 8)
+        mirror = step("mirror", prefix="/far/", **{"from": {"endpoints": [source.endpoint]}})
+        scene.write("main", [mirror, step("lease-revoke", id="8"), step("put", key="/far/key", value="1")])
+        scene.expect(0, "plan", "main.yaml", "--out", "main.plan", says=["- key /far/key", "+ key /far/key"])
+        scene.expect(0, "run", "main.plan", "--confirm", "main")
+        assert scene.etcd.keys()["/far/key"] == "1"
+    finally:
+        kill(source.member)
+
     # Only the run reads how long the new leases live.
     scene.write("main", [step("mirror", prefix="/from/", to_prefix="/other/"), step("lease-list")])
     scene.expect(0, "plan", "main.yaml", says=["may differ"])

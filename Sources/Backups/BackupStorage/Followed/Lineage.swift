@@ -27,6 +27,11 @@ package struct Lineage: Sendable {
         began <= other.began ? other.began.adding(Self.handover) < ended : other.overlaps(self)
     }
 
+    /// Whether it has another cluster ID, and was followed only after the other one.
+    package func follows(_ other: Lineage) -> Bool {
+        cluster != nil && cluster != other.cluster && ended > other.ended && !overlaps(other)
+    }
+
     /// Whether a history that began later is of the same life. A restored cluster can have the id that it had.
     fileprivate func continues(in later: Lineage) -> Bool {
         if let cluster, let other = later.cluster, cluster != other { return false }

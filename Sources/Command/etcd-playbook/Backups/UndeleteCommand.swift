@@ -26,7 +26,7 @@ struct UndeleteCommand: ClusterCommand {
 
             In a directory that several clusters share, the command uses this cluster's backups. If they may be stale, \
             by the signs that "etcd-playbook explain restore-keys" lists, it asks you to name one. If you name no \
-            keys and the cluster still has its own history, it only warns.
+            keys and the cluster has lost no revisions, it only warns.
 
             The command lists incidents, each with the command that undoes it. --yes undoes an incident only if it is \
             the only one in the selection that is not undone yet. Otherwise, it lists them and exits with 3. To restore \

@@ -291,14 +291,12 @@ extension LostKeysSearch {
         return (found, states)
     }
 
-    /// The indices of the lineages that other cluster IDs have begun after the end of this cluster's.
+    /// The indices of the lineages that are skipped, because they follow this cluster's with another ID.
     private func laterClusters(
         among lineages: [Lineage], than id: UInt64, _ display: any WorkDisplay
     ) async throws(StepFailure) -> [Int] {
         guard let own = lineages.last(where: { $0.cluster == id }), let period = BackupPeriod(own) else { return [] }
-        let later = lineages.enumerated().filter { _, other in
-            other.cluster ?? id != id && other.ended > own.ended && !other.overlaps(own)
-        }
+        let later = lineages.enumerated().filter { $0.element.follows(own) }
         let periods = later.compactMap { BackupPeriod($0.element) }
         try await expectCurrent(period, revision: own.lastRevision, beside: periods, display)
         return later.map(\.offset)

@@ -13,6 +13,7 @@ extension LostKeysSearch {
     func state(at moment: Moment, of store: ContinuousBackupStore, _ from: BackupSource) async throws(StepFailure)
         -> LossSource.State
     {
+        try await expectOwn(moment, in: store, from)
         let named = LossSource.State(origin: .init(backup: from.name, isState: true), moment: moment)
         guard case .revision(let revision) = moment,
             !store.histories.flatMap(\.spans).contains(where: { $0.revisions.contains(revision) })
@@ -25,6 +26,31 @@ extension LostKeysSearch {
             try await isKept(revision)
         else { return named }
         return ownState(at: revision)
+    }
+
+    /// Refuses a moment that only a cluster has stored which used the destination after this one.
+    private func expectOwn(
+        _ moment: Moment, in store: ContinuousBackupStore, _ from: BackupSource
+    ) async throws(StepFailure) {
+        guard store.histories.count > 1 else { return }
+        let lineages = try await StepFailure.wrapping { () async throws(BackupProblem) in
+            try await store.lineages(from.reader)
+        }
+        let id = try await header().clusterID
+        guard let own = lineages.last(where: { $0.cluster == id }) else { return }
+        let having = lineages.flatMap { lineage in lineage.histories.map { (lineage: lineage, history: $0) } }.filter {
+            switch moment {
+            case .revision(let revision): $0.history.spans.contains { $0.revisions.contains(revision) }
+            case .time(let time): $0.lineage.follows(own) && $0.history.began <= time
+            case .newest: $0.lineage.follows(own)
+            }
+        }
+        guard let last = having.last, having.allSatisfy({ $0.lineage.follows(own) }) else { return }
+        let path = "\(last.history.address)"
+        throw StepFailure(
+            .refused, "that point is in \(path), which is from another cluster, or from this cluster after a restore",
+            help:
+                "choose an earlier point, or name that history: --from \(CommandWords.quoted(CommandWords.path(path)))")
     }
 
     /// The snapshot that was taken at a moment; or the cluster that they are of, if only that has the revision.

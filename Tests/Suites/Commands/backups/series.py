@@ -276,11 +276,12 @@ def stale_own_history():
 def later_history():
     """Another cluster has used the destination after this one. Its keys stay out of this cluster."""
     with Cluster() as cluster, Cluster() as other:
+        stored = "followed/*/snapshots/0*.db"
         for count, (source, value) in enumerate([(cluster, "own"), (other, "other")], 1):
-            source.ctl("put", "/key", value)
+            for _ in range(count):
+                source.ctl("put", "/key", value)
             words = "--to", "followed", "--state-dir", value, "--endpoints", source.urls[0]
             process, _ = cluster.follow(TOOL, "follow", *words)
-            stored = "followed/*/snapshots/0*.db"
             eventually("a snapshot is stored", lambda count=count: len(list(cluster.folder.glob(stored))) == count)
             process.terminate()
             process.wait()
@@ -289,6 +290,8 @@ def later_history():
         cluster.ctl("del", "/key")
         cluster.ctl("put", "/later", "1")
         cluster.ctl("compact", str(cluster.revision()))
+        for moment in ("--revision", "3"), ("--at", time.strftime("%FT%TZ", time.gmtime(time.time() - 1))):
+            cluster.tool("undelete", "/key", "--from", "followed", *moment, "--yes", code=3, says="another cluster")
         cluster.tool("undelete", "/key", "--from", "followed", "--yes", says="a newer backup is skipped")
         assert cluster.ctl("get", "/key") == b"/key\nown\n"
 
