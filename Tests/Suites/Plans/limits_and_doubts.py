@@ -211,6 +211,9 @@ def leased_copies(scene):
         scene.expect(0, "plan", "main.yaml", "--out", "main.plan", says=["- key /far/key", "+ key /far/key"])
         scene.expect(0, "run", "main.plan", "--confirm", "main")
         assert scene.etcd.keys()["/far/key"] == "1"
+        # The source's lease can end before the run, so the plan has the grant.
+        scene.write("main", [mirror, step("lease-grant", id="8", ttl="1h")])
+        scene.expect(0, "plan", "main.yaml", says=["+ lease 8"])
     finally:
         kill(source.member)
 

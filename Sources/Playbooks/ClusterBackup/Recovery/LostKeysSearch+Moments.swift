@@ -28,7 +28,7 @@ extension LostKeysSearch {
         return ownState(at: revision)
     }
 
-    /// Refuses a moment that only a cluster has stored which used the destination after this one.
+    /// Refuses a moment in the history of a cluster that has used the destination after this one.
     private func expectOwn(
         _ moment: Moment, in store: ContinuousBackupStore, _ from: BackupSource
     ) async throws(StepFailure) {
@@ -45,12 +45,15 @@ extension LostKeysSearch {
             case .newest: $0.lineage.follows(own)
             }
         }
-        guard let last = having.last, having.allSatisfy({ $0.lineage.follows(own) }) else { return }
-        let path = "\(last.history.address)"
+        guard let later = having.last(where: { $0.lineage.follows(own) })?.history else { return }
+        let ours = having.last { $0.lineage.cluster == id }?.history
+        let flag = "--from \(CommandWords.quoted(CommandWords.path("\((ours ?? later).address)")))"
         throw StepFailure(
-            .refused, "that point is in \(path), which is from another cluster, or from this cluster after a restore",
-            help:
-                "choose an earlier point, or name that history: --from \(CommandWords.quoted(CommandWords.path(path)))")
+            .refused,
+            "that point is in \(later.address), which is from another cluster, or from this cluster after a restore",
+            help: ours == nil
+                ? "choose an earlier point, or name that history: \(flag)"
+                : "this cluster's history has that revision too; to use it, specify \(flag)")
     }
 
     /// The snapshot that was taken at a moment; or the cluster that they are of, if only that has the revision.

@@ -42,7 +42,8 @@ struct LeaseRevoke: Action {
     /// The keys of the lease; nil if it does not exist.
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> [[UInt8]]? {
         let lease = try await cluster.lease(id.id)
-        return lease.ttl > 0 ? lease.keys.sorted { $0.lexicographicallyPrecedes($1) } : nil
+        let exists = lease.ttl > 0 || cluster.hasCopiedLease(id.id)
+        return exists ? lease.keys.sorted { $0.lexicographicallyPrecedes($1) } : nil
     }
 
     func predict(_ keys: [[UInt8]]?) throws(StepFailure) -> Prediction<Outputs> {

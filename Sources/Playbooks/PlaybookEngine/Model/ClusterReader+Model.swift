@@ -11,6 +11,12 @@ extension ClusterReader {
         return ModelEdits(extent: .everything, readLater: reader.readLater)
     }
 
+    /// Whether an earlier step of the plan provides this lease for copies, and no later one has revoked it.
+    package func hasCopiedLease(_ id: Int64) -> Bool {
+        guard let model = context.plan?.model?.model else { return false }
+        return model.copiedLeases.contains(id) && model.leases[id] == nil
+    }
+
     /// The revision to which an earlier step of the plan compacts; nil if none does.
     package var plannedCompaction: Int64? { context.plan?.model?.model.compactedTo }
 

@@ -295,12 +295,8 @@ final class ModelledCluster: ClusterSource {
             lease = LeaseTimeToLiveResponse(
                 header: ResponseHeader(), id: id, ttl: seconds > 0 ? seconds : -1, grantedTTL: seconds, keys: [])
         } else {
+            if model.copiedLeases.contains(id) { doubt(Self.copiedLeases) }
             lease = try await base.lease(id)
-            if model.copiedLeases.contains(id) {
-                doubt(Self.copiedLeases)
-                // It exists, so it has at least a second left.
-                lease.ttl = max(lease.ttl, 1)
-            }
         }
         let own = model.keys.entries(in: .all).compactMap(\.pair).filter { $0.lease == id }.map(\.key)
         lease.keys = lease.keys.filter { !model.keys.covers($0) } + own.sorted { $0.lexicographicallyPrecedes($1) }

@@ -278,8 +278,7 @@ def later_history():
     with Cluster() as cluster, Cluster() as other:
         stored = "followed/*/snapshots/0*.db"
         for count, (source, value) in enumerate([(cluster, "own"), (other, "other")], 1):
-            for _ in range(count):
-                source.ctl("put", "/key", value)
+            source.ctl("put", "/key", value)
             words = "--to", "followed", "--state-dir", value, "--endpoints", source.urls[0]
             process, _ = cluster.follow(TOOL, "follow", *words)
             eventually("a snapshot is stored", lambda count=count: len(list(cluster.folder.glob(stored))) == count)
@@ -290,9 +289,12 @@ def later_history():
         cluster.ctl("del", "/key")
         cluster.ctl("put", "/later", "1")
         cluster.ctl("compact", str(cluster.revision()))
-        for moment in ("--revision", "3"), ("--at", time.strftime("%FT%TZ", time.gmtime(time.time() - 1))):
-            cluster.tool("undelete", "/key", "--from", "followed", *moment, "--yes", code=3, says="another cluster")
-        cluster.tool("undelete", "/key", "--from", "followed", "--yes", says="a newer backup is skipped")
+        undelete = "undelete", "/key", "--from", "followed", "--yes"
+        moment = time.strftime("%FT%TZ", time.gmtime(time.time() - 1))
+        cluster.tool(*undelete, "--at", moment, code=3, says="another cluster")
+        own = min(cluster.folder.glob("followed/*")).name
+        cluster.tool(*undelete, "--revision", "2", code=3, says=f"specify --from followed/{own}")
+        cluster.tool(*undelete, says="a newer backup is skipped")
         assert cluster.ctl("get", "/key") == b"/key\nown\n"
 
 
