@@ -17,8 +17,9 @@ final class LeakScene {
         static let spaced = "gX4:hV7#jN2%uC5 oP8é|${{sS}}`qT!1"
         /// It can be used for a login, but cannot be written.
         static let padded = "  \(spaced)  "
-        /// 8 KiB, but later servers accept no password of more than 72 bytes.
-        private static let pieces = EtcdRelease.lane.version < "3.4.28" ? 1024 : 9
+        /// 8 KiB, but later servers accept no password of more than 72 bytes. The last piece must not end
+        /// with a space, because the tool writes no such password.
+        private static let pieces = EtcdRelease.lane.version < "3.4.28" ? 1025 : 9
         static let big = (0..<pieces).map { index in
             let number = UInt64(index + 1) &* 0x9E37_79B9_7F4A_7C15
             return String(number >> 24, radix: 36).prefix(7) + ["\"", "&", "+", " ", "/", "-"][index % 6]
