@@ -80,9 +80,9 @@ expect_completion() {
     done <<'END'
 val|<validate><9>
 run --paral|<run><--parallel><9>
-actions defr|<actions><defragment><9>
+explain defr|<explain><defragment><9>
 explain EP0306|<explain><EP0306><9>
-show 2|<show><2*Z-*><9>
+history 2|<history><2*Z-*><9>
 plan /usr/share/etcd-playbook/playbooks/back|<plan><*/backup.yaml><9>
 run '/usr/share/etcd-playbook/playbooks/backup.yaml' --set fol|<run><*/backup.yaml><--set><folder=9>
 END
