@@ -12,7 +12,7 @@ struct FuzzAWSSettings: FuzzTarget {
                 $0.hasSuffix("config") ? files.first : files.last
             }
             guard let settings else { continue }
-            _ = (settings.keys, settings.endpoint, settings.authorities, settings.warnings, settings.options.problems)
+            _ = (settings.endpoint, settings.authorities, settings.warnings, settings.options.problems)
             _ = try? settings.login(region: settings.region)
         }
     }
