@@ -216,7 +216,9 @@ struct ClosingCheck {
     }
 
     private static func timeout(after view: ClusterView) -> Duration {
-        .milliseconds(1_500) + (view.members.compactMap(\.status?.latency).max() ?? .zero) * 2
+        // Swift's runtime copies overlapping memory when it evaluates this as a key path, which the sanitizer rejects.
+        let latencies = view.members.compactMap { $0.status?.latency }
+        return .milliseconds(1_500) + (latencies.max() ?? .zero) * 2
     }
 
     /// A busy moment or an election can explain that.
