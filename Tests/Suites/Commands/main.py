@@ -5,7 +5,7 @@ link), `health`, `maintenance`, and `usage` (the command line, RBAC, and the ref
 
 scripts/test/suite.sh commands [TRIAL]
 scripts/test/suite.sh commands twins|scripts|wrappers|access|certificates|careless|pasting|transfers FIRST-SEED SEEDS
-scripts/test/suite.sh commands situations|matrix|calm_nights FIRST-SEED SEEDS
+scripts/test/suite.sh commands situations|matrix|calm_nights|two_clusters FIRST-SEED SEEDS
 scripts/test/suite.sh commands revisions FIRST-SEED SEEDS RUNS
 scripts/test/suite.sh commands dangers [SCENE]…
 scripts/test/suite.sh commands positions SEED [LINES]
@@ -60,6 +60,7 @@ from backups.series import (
     shared_directory,
     stale_own_backup,
     stale_own_history,
+    two_clusters,
 )
 from backups.side_faults import side_faults
 from backups.year import year
@@ -335,7 +336,7 @@ TRIALS = {
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
         room, year,
         continued_encryption, plain_on_purpose, first_id_again, shared_directory,
-        stale_own_backup, stale_own_history, later_history,
+        stale_own_backup, stale_own_history, later_history, two_clusters,
         encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,

@@ -27,11 +27,6 @@ package struct Lineage: Sendable {
         began <= other.began ? other.began.adding(Self.handover) < ended : other.overlaps(self)
     }
 
-    /// Whether it has another cluster ID, and was followed only after the other one.
-    package func follows(_ other: Lineage) -> Bool {
-        cluster != nil && cluster != other.cluster && ended > other.ended && !overlaps(other)
-    }
-
     /// Whether a history that began later is of the same life. A restored cluster can have the id that it had.
     fileprivate func continues(in later: Lineage) -> Bool {
         if let cluster, let other = later.cluster, cluster != other { return false }
@@ -44,7 +39,7 @@ package struct Lineage: Sendable {
     }
 
     /// Names have whole seconds, and a `follow` process begins its next history at once.
-    private static let handover = Duration.seconds(1)
+    package static let handover = Duration.seconds(1)
 }
 
 extension ContinuousBackupStore {

@@ -24,9 +24,9 @@ struct UndeleteCommand: ClusterCommand {
             snapshot, a directory with snapshots, or a continuous backup. At a terminal you choose from the list, \
             see the plan, and confirm it. Nothing else is changed.
 
-            In a directory that several clusters share, the command uses this cluster's backups. If they may be stale, \
-            by the signs that "etcd-playbook explain restore-keys" lists, it asks you to name one. If you name no \
-            keys and the cluster has lost no revisions, it only warns.
+            In a directory that several clusters share, the command skips the newer backups of other cluster IDs, \
+            provided that a backup has this cluster's ID. If it needs this cluster's backups and they may be stale, by \
+            the signs that "etcd-playbook explain restore-keys" lists, it asks you to name one.
 
             The command lists incidents, each with the command that undoes it. --yes undoes an incident only if it is \
             the only one in the selection that is not undone yet. Otherwise, it lists them and exits with 3. To restore \

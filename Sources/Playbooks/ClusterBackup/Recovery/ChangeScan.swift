@@ -23,11 +23,11 @@ struct ChangeScan {
 
     /// - Parameter take: gets each event with the index of its lineage.
     init(
-        _ store: ContinuousBackupStore, _ reader: BackupReader, of selection: KeySelection, since: Timestamp?,
-        _ display: any WorkDisplay, _ take: (Int, Event) -> Void
+        _ store: ContinuousBackupStore, _ lineages: [Lineage], _ reader: BackupReader, of selection: KeySelection,
+        since: Timestamp?, _ display: any WorkDisplay, _ take: (Int, Event) -> Void
     ) async throws(BackupProblem) {
         self.since = since
-        lineages = try await store.lineages(reader)
+        self.lineages = lineages
         let progress = SnapshotProgress()
         progress.expect(lineages.flatMap(segments).reduce(0) { $0 + Int($1.bytes) })
         var problems: [BackupProblem] = []
@@ -118,7 +118,8 @@ extension KeyChangesRecord {
         // The first of the last changes that belong together.
         var first: Change? = nil
         var lineage: Int? = nil
-        let scan = try await ChangeScan(store, reader, of: selection, since: since, display) { index, event in
+        let lineages = try await store.lineages(reader)
+        let scan = try await ChangeScan(store, lineages, reader, of: selection, since: since, display) { index, event in
             guard case .change(let found, let revision, let time) = event, found.written == nil || !onlyDeletions else {
                 return
             }

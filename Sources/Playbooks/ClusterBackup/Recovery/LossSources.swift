@@ -11,6 +11,8 @@ enum LossSource: Sendable {
     case changes(Stretch)
     /// A state whose keys the cluster may no longer have: a snapshot, or the last moment before a gap or a restore.
     case state(State)
+    /// Stands for backups that may be stale. A search that needs them is refused.
+    case refusal(StepFailure)
 
     struct Stretch: Sendable {
         var history: KeyHistory
@@ -71,6 +73,7 @@ enum LossSource: Sendable {
         case .changes(let stretch): stretch.stored?.time ?? Timestamp(milliseconds: 0)
         case .state(let state):
             (state.time ?? Timestamp(milliseconds: 0)).adding(.seconds(state.origin.revision == nil ? 0 : 1))
+        case .refusal: Timestamp(milliseconds: 0)
         }
     }
 }
@@ -88,37 +91,18 @@ extension LostKeysSearch {
         guard let folder else {
             return [.state(.init(origin: .init(backup: from.name, isState: true), moment: moment))]
         }
-        if let moment, let store = folder.followed { return [.state(try await state(at: moment, of: store, from))] }
-        let identities = try await StepFailure.wrapping { [from] () async throws(BackupProblem) in
-            try await from.reader.stores.identities(of: folder.backups)
+        let backups = try await FolderBackups(folder, from, for: try await connectedCluster())
+        if let moment { return [.state(try await state(at: moment, in: backups))] }
+        if let own = backups.own, backups.refusal == nil, let newer = own.others.first(where: own.isNewer) {
+            display.warn("\(newer.skipped); \(OwnBackups.advice)")
         }
-        // Other clusters can have backups in the same folder.
-        let members = Set((try? await client.memberList().members.map(\.id)) ?? [])
-        let series = BackupIdentity.series(identities)
-        let ours = series.first { $0.contains { !$0.members.isDisjoint(with: members) } }
-        if let ours, series.count > 1, folder.followed == nil {
-            let others = series.filter { $0 != ours }.map(BackupPeriod.init)
-            try await expectCurrent(BackupPeriod(ours), revision: ours[0].revision, beside: others, display)
-        }
-        let others = ours.map { ours in
-            NewestBackups(identities).backups.contains(where: ours.contains) ? identities : ours
-        }
-        let newest = NewestBackups(others ?? identities)
-        if ours == nil, let rival = newest.rivals.last, let chosen = newest.backups.first {
-            throw .severalClusters(in: from.name, chosen.path, rival.path)
-        }
-        let backups = newest.backups.map { backup in
-            LossSource.State(
-                origin: .init(backup: backup.path, isState: true), time: Timestamp(milliseconds: backup.taken),
-                revision: backup.members.isEmpty ? nil : backup.revision)
-        }
-        if let moment { return [.state(try await state(at: moment, among: backups, areOurs: ours != nil, from))] }
-        let snapshots = backups.map(LossSource.state)
+        let snapshots = try backups.snapshots().map(LossSource.state)
+        let refusal = backups.refusal.map { [LossSource.refusal($0)] }
         guard let store = folder.followed else {
             // For a key that is named, a backup alone is enough.
-            return namesKeys ? snapshots : [.changes(try await ownHistory(continuing: nil))] + snapshots
+            return (namesKeys ? [] : [.changes(try await ownHistory(continuing: nil))]) + (refusal ?? snapshots)
         }
-        var (stretches, states) = try await recent(in: store, from.reader)
+        var (stretches, states) = try await recent(in: store, backups)
         let current = stretches.lastIndex(where: \.isOfCluster)
         var own: [LossSource] = []
         do throws(StepFailure) {
@@ -140,26 +124,14 @@ extension LostKeysSearch {
             guard error.kind == .denied else { throw error }
             display.warn("the cluster's own history is not searched, because this user may not read all keys")
         }
-        return own
-            + (stretches.map(LossSource.changes) + states.map { .state($0.state) } + snapshots).sorted {
-                $0.end > $1.end
-            }
+        let stored = stretches.map(LossSource.changes) + states.map { .state($0.state) } + snapshots
+        return own + (refusal ?? stored.sorted { $0.end > $1.end })
     }
 
-    /// Refuses the cluster's newest backup if it is probably stale, and otherwise names a newer one of another ID.
-    private func expectCurrent(
-        _ own: BackupPeriod, revision: Int64, beside others: [BackupPeriod], _ display: any WorkDisplay
-    ) async throws(StepFailure) {
-        guard let newer = others.max(by: { $0.ended < $1.ended }), newer.ended > own.ended else { return }
-        let isBehind = try await header().revision < revision
-        // Otherwise the keys come from the cluster's own history first, which a refusal would withhold.
-        let needsBackup = namesKeys || isBehind
-        if needsBackup,
-            let doubt = BackupPeriod.doubt(about: (own.path, own.ended), among: others, clusterIsBehind: isBehind)
-        {
-            throw StepFailure(.refused, doubt.text, help: StepFailure.advice(toChooseAmong: doubt.candidates))
-        }
-        display.warn("\(newer.skipped); \(BackupPeriod.advice)")
+    private func connectedCluster() async throws(StepFailure) -> ConnectedCluster {
+        let live = try await header()
+        let members = (try? await client.memberList().members.map(\.id)) ?? []
+        return ConnectedCluster(id: live.clusterID, revision: live.revision, members: members)
     }
 
     /// The changes that the cluster still has; with those of a follower before them, if there is no gap in between.
@@ -194,7 +166,7 @@ extension LostKeysSearch {
     )
 
     /// Reads no more files than the search needs. It begins at a snapshot, so that it meets each file that a restore needs.
-    private func recent(in store: ContinuousBackupStore, _ reader: BackupReader) async throws(StepFailure) -> Stored {
+    private func recent(in store: ContinuousBackupStore, _ backups: FolderBackups) async throws(StepFailure) -> Stored {
         var starts = store.histories.flatMap(\.snapshots).map(\.time).sorted(by: >).dropLast()
         if case .time(let time)? = since {
             starts = starts.filter { $0 <= time }.prefix(1)
@@ -204,12 +176,12 @@ extension LostKeysSearch {
         for (index, start) in starts.enumerated() where [0, 1, 7, 63].contains(index) {
             let held = HeldWarnings(display)
             // The clock of a follower dates both, but not in one instant.
-            let found = try await stored(in: store, since: start.adding(.seconds(-10)), reader, held)
+            let found = try await stored(in: store, since: start.adding(.seconds(-10)), backups, held)
             guard try await isEnough(found.stretches) else { continue }
             held.release()
             return found
         }
-        return try await stored(in: store, since: nil, reader, display)
+        return try await stored(in: store, since: nil, backups, display)
     }
 
     /// Whether earlier changes cannot alter what comes back.
@@ -233,12 +205,13 @@ extension LostKeysSearch {
     }
 
     private func stored(
-        in store: ContinuousBackupStore, since: Timestamp?, _ reader: BackupReader, _ display: any WorkDisplay
+        in store: ContinuousBackupStore, since: Timestamp?, _ backups: FolderBackups, _ display: any WorkDisplay
     ) async throws(StepFailure) -> Stored {
         var stretches: [LossSource.Stretch] = []
         var owners: [Int] = []
         let scan = try await StepFailure.wrapping { () async throws(BackupProblem) in
-            try await ChangeScan(store, reader, of: selection, since: since, display) { lineage, event in
+            try await ChangeScan(store, backups.lineages, backups.source.reader, of: selection, since: since, display) {
+                lineage, event in
                 switch event {
                 case .begins(let first):
                     stretches.append(.init(history: KeyHistory(from: first, to: incident?.revisions.upperBound)))
@@ -261,11 +234,11 @@ extension LostKeysSearch {
             let addresses = [last, rival].map { "\(lineages[$0].histories[0].address)" }
             throw .severalClusters(in: "\(store.address)", addresses[0], addresses[1])
         }
-        let skipped = try await laterClusters(among: lineages, than: live.clusterID, display)
         var found: [LossSource.Stretch] = []
         var states: [(LossSource.State, Bool)] = []
-        for (index, lineage) in lineages.enumerated() where !skipped.contains(index) {
-            if let own, own != index, lineage.overlaps(lineages[own]) {
+        for (index, lineage) in lineages.enumerated() where !backups.isNewer(lineage) {
+            // Two clusters can have the same ID.
+            if backups.isNeighbour(lineage) || own.map({ $0 != index && lineage.overlaps(lineages[$0]) }) == true {
                 display.warn("\(lineage.histories[0].address) is ignored: it belongs to another cluster")
                 continue
             }
@@ -291,38 +264,11 @@ extension LostKeysSearch {
         return (found, states)
     }
 
-    /// The indices of the lineages that are skipped, because they follow this cluster's with another ID.
-    private func laterClusters(
-        among lineages: [Lineage], than id: UInt64, _ display: any WorkDisplay
-    ) async throws(StepFailure) -> [Int] {
-        guard let own = lineages.last(where: { $0.cluster == id }), let period = BackupPeriod(own) else { return [] }
-        let later = lineages.enumerated().filter { $0.element.follows(own) }
-        let periods = later.compactMap { BackupPeriod($0.element) }
-        try await expectCurrent(period, revision: own.lastRevision, beside: periods, display)
-        return later.map(\.offset)
-    }
-
     /// The id of the live cluster, and its revision.
     func header() async throws(StepFailure) -> ResponseHeader {
         var request = GetRequest(.key(selection.readableKey))
         request.countOnly = true
         return try await cluster.get(request).header
-    }
-}
-
-extension StepFailure {
-    /// The refusal to guess among the backups of clusters of which none is the connected one.
-    fileprivate static func severalClusters(in folder: String, _ one: String, _ other: String) -> StepFailure {
-        StepFailure(
-            .refused,
-            "\(folder) has backups from several clusters, or from before and after a restore, and none from the "
-                + "connected cluster",
-            help: advice(toChooseAmong: [one, other]))
-    }
-
-    fileprivate static func advice(toChooseAmong backups: [String]) -> String {
-        let flags = backups.map { "--from \(CommandWords.quoted(CommandWords.path($0)))" }
-        return "name the backup that you mean: \(flags.joined(separator: ", or "))"
     }
 }
 

@@ -10,56 +10,24 @@ extension LostKeysSearch {
     }
 
     /// A moment of a continuous backup; or of the cluster that it follows, if only that has the revision.
-    func state(at moment: Moment, of store: ContinuousBackupStore, _ from: BackupSource) async throws(StepFailure)
-        -> LossSource.State
-    {
-        try await expectOwn(moment, in: store, from)
-        let named = LossSource.State(origin: .init(backup: from.name, isState: true), moment: moment)
-        guard case .revision(let revision) = moment,
-            !store.histories.flatMap(\.spans).contains(where: { $0.revisions.contains(revision) })
-        else { return named }
-        let lineages = try await StepFailure.wrapping { () async throws(BackupProblem) in
-            try await store.lineages(from.reader)
+    func state(at moment: Moment, in backups: FolderBackups) async throws(StepFailure) -> LossSource.State {
+        guard let store = backups.store else {
+            return try await state(at: moment, among: backups.snapshots(), areOurs: backups.own != nil, backups.source)
         }
-        let live = try await header()
-        guard let last = lineages.last, last.cluster == live.clusterID, last.lastRevision <= live.revision,
-            try await isKept(revision)
+        try backups.expectOwn(moment)
+        let named = LossSource.State(origin: .init(backup: backups.source.name, isState: true), moment: moment)
+        guard case .revision(let revision) = moment,
+            !store.histories.flatMap(\.spans).contains(where: { $0.revisions.contains(revision) }),
+            let last = backups.lineages.last, last.cluster == backups.cluster.id,
+            last.lastRevision <= backups.cluster.revision, try await isKept(revision)
         else { return named }
         return ownState(at: revision)
-    }
-
-    /// Refuses a moment in the history of a cluster that has used the destination after this one.
-    private func expectOwn(
-        _ moment: Moment, in store: ContinuousBackupStore, _ from: BackupSource
-    ) async throws(StepFailure) {
-        guard store.histories.count > 1 else { return }
-        let lineages = try await StepFailure.wrapping { () async throws(BackupProblem) in
-            try await store.lineages(from.reader)
-        }
-        let id = try await header().clusterID
-        guard let own = lineages.last(where: { $0.cluster == id }) else { return }
-        let having = lineages.flatMap { lineage in lineage.histories.map { (lineage: lineage, history: $0) } }.filter {
-            switch moment {
-            case .revision(let revision): $0.history.spans.contains { $0.revisions.contains(revision) }
-            case .time(let time): $0.lineage.follows(own) && $0.history.began <= time
-            case .newest: $0.lineage.follows(own)
-            }
-        }
-        guard let later = having.last(where: { $0.lineage.follows(own) })?.history else { return }
-        let ours = having.last { $0.lineage.cluster == id }?.history
-        let flag = "--from \(CommandWords.quoted(CommandWords.path("\((ours ?? later).address)")))"
-        throw StepFailure(
-            .refused,
-            "that point is in \(later.address), which is from another cluster, or from this cluster after a restore",
-            help: ours == nil
-                ? "choose an earlier point, or name that history: \(flag)"
-                : "this cluster's history has that revision too; to use it, specify \(flag)")
     }
 
     /// The snapshot that was taken at a moment; or the cluster that they are of, if only that has the revision.
     ///
     /// - Parameter snapshots: the newest first.
-    func state(
+    private func state(
         at moment: Moment, among snapshots: [LossSource.State], areOurs: Bool, _ from: BackupSource
     ) async throws(StepFailure) -> LossSource.State {
         let before: LossSource.State?

@@ -90,6 +90,9 @@ package struct LostKeysSearch: Sendable {
                     && state.revision.map { found.own?.contains($0) == true } == true
                 guard !found.isComplete || isListed, !isKnown, incident == nil || found.isComplete else { continue }
                 try await add(state, isOnly: sources.count == 1, to: &found)
+            case .refusal(let refusal):
+                guard found.isComplete else { throw refusal }
+                display.warn("only the cluster's own history is searched, because \(refusal.message)")
             }
         }
         if case .revision(let revision)? = since, from == nil, let first = found.first, revision < first, first > 2 {

@@ -6,16 +6,26 @@ import PlaybookRecord
 
 /// The cluster that a backup is restored into. Other clusters can have backups in the same folder.
 package struct ConnectedCluster: Sendable {
-    private let id: UInt64
-    private let revision: Int64
+    let id: UInt64
+    let revision: Int64
     private let members: Set<UInt64>
+
+    init(id: UInt64, revision: Int64, members: [UInt64]) {
+        self.id = id
+        self.revision = revision
+        self.members = Set(members)
+    }
 
     /// - Parameter view: nil for a cluster that does not say who it is, and so has no backups of its own.
     package init(_ view: ClusterView?) {
-        id = view?.id ?? 0
-        revision = view?.revision ?? 0
-        members = Set(view?.members.map(\.id) ?? [])
+        self.init(id: view?.id ?? 0, revision: view?.revision ?? 0, members: view?.members.map(\.id) ?? [])
     }
+
+    /// Whether a snapshot has the ID of one of the members.
+    func owns(_ snapshot: BackupIdentity) -> Bool { !snapshot.members.isDisjoint(with: members) }
+
+    /// Whether a lineage is known to have another cluster ID.
+    func isForeign(_ lineage: Lineage) -> Bool { lineage.cluster ?? id != id }
 
     /// Opens the newest backup of this cluster in a folder. If it has none, it opens the newest of all.
     ///
@@ -26,16 +36,14 @@ package struct ConnectedCluster: Sendable {
     ) async throws(BackupProblem) -> OpenedBackup {
         let series = BackupIdentity.series(identities)
         let lineages = try await folder.followed?.lineages(source.reader) ?? []
-        let own = Array(series.filter(isOwn).joined())
-        let ends = own.map(\.taken) + lineages.filter { $0.cluster == id }.map(\.ended.milliseconds)
-        guard let ended = ends.max() else {
+        guard let own = OwnBackups(of: self, among: series, lineages) else {
             return Self.doubting(try await newest(folder, identities), among: series, lineages, in: source.name)
         }
         var unknown = identities.filter(\.members.isEmpty)
         var part = folder
-        part.followed = folder.followed?.keeping(lineages.filter { $0.cluster ?? id == id }.flatMap(\.histories))
+        part.followed = folder.followed?.keeping(lineages.filter { !isForeign($0) }.flatMap(\.histories))
         while true {
-            let paths = Set((own + unknown).map(\.path))
+            let paths = Set((own.snapshots + unknown).map(\.path))
             part.backups = folder.backups.filter { paths.contains("\($0)") }
             let backup = try await newest(part, identities.filter { paths.contains($0.path) })
             guard var choice = backup.choice else { return backup }
@@ -43,26 +51,18 @@ package struct ConnectedCluster: Sendable {
             if let index = unknown.firstIndex(where: { $0.path == choice.path }) {
                 unknown.remove(at: index)
                 let identity = try await backup.identity()
-                if !identity.members.isEmpty, !isOwn([identity]) { continue }
+                if !identity.members.isEmpty, !owns(identity) { continue }
             }
-            let others =
-                series.filter { !isOwn($0) }.map(BackupPeriod.init)
-                + lineages.filter { $0.cluster ?? id != id }.compactMap(BackupPeriod.init)
-            if let doubt = BackupPeriod.doubt(
-                about: (choice.path, ended), among: others, clusterIsBehind: revision < choice.revision ?? 0)
-            {
+            if let doubt = own.doubt(about: choice.path, revision: choice.revision ?? 0) {
                 choice.doubts.insert(doubt, at: 0)
-            } else if let later = others.filter({ $0.began > ended }).max(by: { $0.ended < $1.ended }) {
-                choice.successor = Attention(.otherClusterBackups, later.skipped, help: BackupPeriod.advice)
-            } else if let newer = others.max(by: { $0.ended < $1.ended }), newer.ended > choice.time.milliseconds {
-                choice.gaps.append("\(newer.skipped); \(BackupPeriod.advice)")
+            } else if let later = own.others.first(where: { $0.began > own.last.ended }) {
+                choice.successor = Attention(.otherClusterBackups, later.skipped, help: OwnBackups.advice)
+            } else if let newer = own.others.first, newer.ended > choice.time.milliseconds {
+                choice.gaps.append("\(newer.skipped); \(OwnBackups.advice)")
             }
             return OpenedBackup(backup.file, name: backup.name, choice: choice)
         }
     }
-
-    /// Whether these backups of one cluster have the IDs of this cluster.
-    private func isOwn(_ series: [BackupIdentity]) -> Bool { series.contains { !$0.members.isDisjoint(with: members) } }
 
     /// The newest backup of all, with a doubt if the folder has several clusters.
     private static func doubting(

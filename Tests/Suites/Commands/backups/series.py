@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import random
 import re
 import shutil
 import threading
@@ -226,8 +227,12 @@ def stale_own_backup():
         # The cluster's own history does not depend on the backups.
         cluster.ctl("put", "/new", "latest")
         cluster.ctl("del", "/new")
-        cluster.tool("undelete", "--prefix", "/n", "--from", "backups", "--yes", says="a newer backup is skipped")
+        cluster.tool("undelete", "--prefix", "/n", "--from", "backups", "--yes", says="may be stale")
         assert cluster.ctl("get", "/new") == b"/new\nlatest\n"
+        cluster.ctl("del", "/key")
+        cluster.ctl("put", "/later", "1")
+        cluster.ctl("compact", str(cluster.revision()))
+        cluster.tool("undelete", "--prefix", "/k", "--from", "backups", "--yes", code=3, says="may be stale")
         start_empty(cluster)
         check(other=[9])
         check(other=[9, 11])
@@ -273,29 +278,87 @@ def stale_own_history():
         assert cluster.ctl("get", "/key") == b"/key\nfirst\n"
 
 
+def follow_briefly(cluster, source, name, folder, puts=0):
+    """Stores one history of `source`, with a snapshot and that many changes."""
+    stored = f"{folder}/*/snapshots/0*.db"
+    count = len(list(cluster.folder.glob(stored))) + 1
+    words = "--to", folder, "--state-dir", f"{name}-{count}", "--endpoints", source.urls[0]
+    process, _ = cluster.follow(TOOL, "follow", *words)
+    eventually("a snapshot is stored", lambda: len(list(cluster.folder.glob(stored))) == count)
+    for _ in range(puts):
+        source.ctl("put", "/key", name)
+    process.terminate()
+    process.wait()
+    # Names have whole seconds, and the last state of a history counts as one second newer than its changes.
+    time.sleep(2)
+
+
+def lose_key(cluster):
+    """Deletes /key, and compacts the cluster's own history of it."""
+    cluster.ctl("del", "/key")
+    cluster.ctl("put", "/later", "1")
+    cluster.ctl("compact", str(cluster.revision()))
+
+
 def later_history():
     """Another cluster has used the destination after this one. Its keys stay out of this cluster."""
     with Cluster() as cluster, Cluster() as other:
-        stored = "followed/*/snapshots/0*.db"
-        for count, (source, value) in enumerate([(cluster, "own"), (other, "other")], 1):
-            source.ctl("put", "/key", value)
-            words = "--to", "followed", "--state-dir", value, "--endpoints", source.urls[0]
-            process, _ = cluster.follow(TOOL, "follow", *words)
-            eventually("a snapshot is stored", lambda count=count: len(list(cluster.folder.glob(stored))) == count)
-            process.terminate()
-            process.wait()
-            # The name of a history has whole seconds.
-            time.sleep(1)
-        cluster.ctl("del", "/key")
-        cluster.ctl("put", "/later", "1")
-        cluster.ctl("compact", str(cluster.revision()))
+        for source, name, puts in (cluster, "own", 0), (other, "other", 8):
+            source.ctl("put", "/key", name)
+            follow_briefly(cluster, source, name, "followed", puts)
+        lose_key(cluster)
         undelete = "undelete", "/key", "--from", "followed", "--yes"
         moment = time.strftime("%FT%TZ", time.gmtime(time.time() - 1))
         cluster.tool(*undelete, "--at", moment, code=3, says="another cluster")
-        own = min(cluster.folder.glob("followed/*")).name
+        own, newer = (path.name for path in sorted(cluster.folder.glob("followed/*")))
         cluster.tool(*undelete, "--revision", "2", code=3, says=f"specify --from followed/{own}")
+        cluster.tool(*undelete, "--revision", "6", code=3, says=f"name that history: --from followed/{newer}")
         cluster.tool(*undelete, says="a newer backup is skipped")
         assert cluster.ctl("get", "/key") == b"/key\nown\n"
+
+        # The neighbour's history is no substitute for one that cannot be restored.
+        shutil.rmtree(cluster.folder / "followed" / own / "snapshots")
+        lose_key(cluster)
+        ended = cluster.run(TOOL, *undelete)
+        assert ended.returncode and not cluster.ctl("get", "/key"), ended
+
+
+def two_clusters(first=0, seeds=2):
+    """Two clusters store snapshots and histories in one directory, in a random order.
+
+    Once the connected cluster has a backup there, it gets its own value of a key that both have, and never a key
+    that the neighbour has written since.
+    """
+    for seed in range(first, first + seeds):
+        chance = random.Random(seed)
+        with Cluster() as cluster, Cluster() as other:
+            (cluster.folder / "shared").mkdir()
+            names = ["own", "other", *chance.choices(["own", "other"], k=2)]
+            chance.shuffle(names)
+            done, foreign = [], set()
+            for number, name in enumerate([*names, "other"]):
+                source = cluster if name == "own" else other
+                source.ctl("put", "/key", name)
+                source.ctl("put", f"/{name}/{number}", "1")
+                foreign = set() if name == "own" else foreign | {f"/other/{number}".encode()}
+                done.append((name, chance.choice(["snapshot", "follow"])))
+                if done[-1][1] == "follow":
+                    follow_briefly(cluster, source, name, "shared", chance.randrange(3))
+                else:
+                    cluster.tool("snapshot", "save", "shared/", "--endpoints", source.urls[0])
+                    time.sleep(1)
+                if "own" not in names[: number + 1]:
+                    continue
+                for words in (
+                    ("undelete", "/key", "--from", "shared"),
+                    ("undelete", "--prefix", "/", "--from", "shared", "--since", "1h"),
+                    ("do", "restore-keys", "prefix=/", "from=shared"),
+                ):
+                    lose_key(cluster)
+                    ended = cluster.run(TOOL, *words, "--yes")
+                    keys = set(cluster.ctl("get", "--prefix", "/", "--keys-only").split())
+                    result = ended.returncode, cluster.ctl("get", "/key"), keys & foreign
+                    assert result == (0, b"/key\nown\n", set()), (seed, done, result, ended)
 
 
 def encryption():

@@ -1,0 +1,83 @@
+import BackupStorage
+import EtcdSnapshot
+import PlaybookRecord
+
+/// The backups in a folder that have the connected cluster's ID, and how those of other IDs relate to them.
+struct OwnBackups {
+    /// The time in which one cluster ID has had snapshots in the folder, or the time of one lineage.
+    struct Period {
+        /// Its newest backup.
+        let path: String
+        let revision: Int64
+        /// In milliseconds since 1970.
+        let began: Int64
+        let ended: Int64
+
+        /// - Parameter series: the snapshots of one cluster, the newest first.
+        init(_ series: [BackupIdentity]) {
+            path = series[0].path
+            revision = series[0].revision
+            began = series.map(\.taken).min() ?? series[0].taken
+            ended = series[0].taken
+        }
+
+        init(_ lineage: Lineage) {
+            path = "\((lineage.newest?.history ?? lineage.histories[0]).address)"
+            revision = lineage.lastRevision
+            began = lineage.began.milliseconds
+            ended = lineage.ended.milliseconds
+        }
+
+        /// Says that an older backup is used instead of this one.
+        var skipped: String { "a newer backup is skipped: \(path) has another cluster ID" }
+    }
+
+    static let advice = "to use it, specify its path"
+    /// A nightly backup can be this old anyway.
+    private static let day: Int64 = 86_400_000
+
+    let cluster: ConnectedCluster
+    let snapshots: [BackupIdentity]
+    /// The cluster's period that ends last.
+    let last: Period
+    /// The periods of other IDs that can be restored, the newest first.
+    let others: [Period]
+
+    /// Nil if no backup has the cluster's ID.
+    init?(of cluster: ConnectedCluster, among series: [[BackupIdentity]], _ lineages: [Lineage]) {
+        let own = series.filter { $0.contains(where: cluster.owns) }
+        let periods = own.map(Period.init) + lineages.filter { $0.cluster == cluster.id }.map(Period.init)
+        guard let last = periods.max(by: { $0.ended < $1.ended }) else { return nil }
+        self.cluster = cluster
+        self.last = last
+        snapshots = Array(own.joined())
+        let others =
+            series.filter { !own.contains($0) }.map(Period.init)
+            + lineages.filter { cluster.isForeign($0) && $0.newest != nil }.map(Period.init)
+        self.others = others.sorted { $0.ended > $1.ended }
+    }
+
+    /// Whether backups go on after the last one of this cluster.
+    func isNewer(_ other: Period) -> Bool { other.ended > last.ended }
+
+    /// Whether the backups of another ID can be those of this cluster before a restore.
+    func mayPrecede(_ other: Period) -> Bool {
+        !isNewer(other) && other.ended <= Timestamp(milliseconds: last.began).adding(Lineage.handover).milliseconds
+    }
+
+    /// Refuses to choose if the cluster's newest backup, which has this path and revision, is probably stale.
+    ///
+    /// A restore can give a cluster a new ID, and its flags can later give it the first ID again. The backups from the
+    /// time between look like a neighbour's. Each of the three signs is usual in a shared folder, so it takes two.
+    func doubt(about path: String, revision: Int64) -> Doubt? {
+        let likely = others.filter(isNewer).filter { other in
+            let signs = [other.began >= last.ended, other.ended > last.ended + Self.day, cluster.revision < revision]
+            return signs.count(where: \.self) >= 2
+        }.map(\.path)
+        guard !likely.isEmpty else { return nil }
+        return Doubt(
+            "the newest backup with this cluster's ID, \(path), may be stale. There are newer backups from another "
+                + "cluster, or from this cluster after a restore: \(HumanValue.list(likely))",
+            candidates: [path] + likely)
+    }
+}
