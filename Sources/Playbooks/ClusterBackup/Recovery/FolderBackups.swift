@@ -22,8 +22,22 @@ struct FolderBackups {
         do throws(BackupProblem) {
             identities = try await source.reader.stores.identities(of: folder.backups)
             lineages = try await folder.followed?.lineages(source.reader) ?? []
+            own = try await OwnBackups(of: cluster, among: BackupIdentity.series(identities), lineages, source.reader)
         } catch { throw StepFailure(error) }
-        own = OwnBackups(of: cluster, among: BackupIdentity.series(identities), lineages)
+    }
+
+    /// Names the newest backup that is skipped, if it is newer than this cluster's or the cluster has no snapshot.
+    var notice: String? {
+        guard let own, refusal == nil else { return nil }
+        if let newer = own.others.first(where: own.isNewer) { return "\(newer.skipped); \(OwnBackups.advice)" }
+        let skipped = own.foreignSeries.map(OwnBackups.Period.init).filter { !own.mayPrecede($0) }
+        guard own.snapshots.isEmpty, let newest = skipped.max(by: { $0.ended < $1.ended }) else { return nil }
+        return Self.ignoring(newest.path)
+    }
+
+    /// Says that a backup of a cluster that has run beside this one is not used.
+    static func ignoring(_ path: String) -> String {
+        "\(path) is ignored: it belongs to another cluster; \(OwnBackups.advice)"
     }
 
     /// Why none of them is used; nil unless the cluster's backups are probably stale.
@@ -44,7 +58,7 @@ struct FolderBackups {
     func snapshots() throws(StepFailure) -> [LossSource.State] {
         var usable = identities
         if let own {
-            let others = BackupIdentity.series(identities).filter { !$0.contains(where: cluster.owns) }
+            let others = own.foreignSeries
             usable = own.snapshots.isEmpty ? others.filter { own.mayPrecede(.init($0)) }.flatMap(\.self) : own.snapshots
             // A file that does not say whose it is counts as one of the cluster with the newest snapshot.
             if !others.contains(where: { own.isNewer(.init($0)) }) { usable += identities.filter(\.members.isEmpty) }
@@ -60,26 +74,28 @@ struct FolderBackups {
         }
     }
 
-    /// Refuses a moment that a newer history of another ID has.
+    /// Refuses a moment that the history of a neighbour has.
     func expectOwn(_ moment: Moment) throws(StepFailure) {
-        func history(of lineages: [Lineage], isOpen: Bool) -> History? {
-            lineages.flatMap(\.histories).last { history in
-                switch moment {
-                case .revision(let revision): history.spans.contains { $0.revisions.contains(revision) }
-                case .time(let time): history.began <= time && (isOpen || time <= history.ended)
-                case .newest: isOpen
+        func history(where isWanted: (Lineage) -> Bool) -> History? {
+            lineages.filter(isWanted).flatMap { lineage in
+                lineage.histories.filter { history in
+                    switch moment {
+                    case .revision(let revision): history.spans.contains { $0.revisions.contains(revision) }
+                    case .time(let time): history.began <= time && (isNewer(lineage) || time <= history.ended)
+                    case .newest: isNewer(lineage)
+                    }
                 }
-            }
+            }.last
         }
-        guard let newer = history(of: lineages.filter(isNewer), isOpen: true) else { return }
-        let ours = history(of: lineages.filter { $0.cluster == cluster.id }, isOpen: false)
-        let flag = "--from \(CommandWords.quoted(CommandWords.path("\((ours ?? newer).address)")))"
+        func flag(_ path: String) -> String { "--from \(CommandWords.quoted(CommandWords.path(path)))" }
+        guard let own, let other = history(where: isNeighbour) else { return }
+        let ours = history { $0.cluster == cluster.id }
         throw StepFailure(
             .refused,
-            "that point is in \(newer.address), which is from another cluster, or from this cluster after a restore",
-            help: ours == nil
-                ? "choose an earlier point, or name that history: \(flag)"
-                : "this cluster's history has that point too; to use it, specify \(flag)")
+            "that point is in \(other.address), which is from another cluster, or from this cluster after a restore",
+            help: ours.map { "this cluster's history has that point too; to use it, specify \(flag("\($0.address)"))" }
+                ?? "this cluster's newest backup is \(own.last.path). To use that point anyway, name that history: "
+                + flag("\(other.address)"))
     }
 }
 

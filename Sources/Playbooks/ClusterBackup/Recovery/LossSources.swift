@@ -11,7 +11,7 @@ enum LossSource: Sendable {
     case changes(Stretch)
     /// A state whose keys the cluster may no longer have: a snapshot, or the last moment before a gap or a restore.
     case state(State)
-    /// Stands for backups that may be stale. A search that needs them is refused.
+    /// Stands for backups that may be stale. A search that has found nothing without them is refused.
     case refusal(StepFailure)
 
     struct Stretch: Sendable {
@@ -93,9 +93,7 @@ extension LostKeysSearch {
         }
         let backups = try await FolderBackups(folder, from, for: try await connectedCluster())
         if let moment { return [.state(try await state(at: moment, in: backups))] }
-        if let own = backups.own, backups.refusal == nil, let newer = own.others.first(where: own.isNewer) {
-            display.warn("\(newer.skipped); \(OwnBackups.advice)")
-        }
+        backups.notice.map(display.warn)
         let snapshots = try backups.snapshots().map(LossSource.state)
         let refusal = backups.refusal.map { [LossSource.refusal($0)] }
         guard let store = folder.followed else {
@@ -129,9 +127,15 @@ extension LostKeysSearch {
     }
 
     private func connectedCluster() async throws(StepFailure) -> ConnectedCluster {
-        let live = try await header()
-        let members = (try? await client.memberList().members.map(\.id)) ?? []
-        return ConnectedCluster(id: live.clusterID, revision: live.revision, members: members)
+        var live: ResponseHeader?
+        do throws(StepFailure) { live = try await header() } catch {
+            // A user who may read only some keys can still restore those of a named moment.
+            guard error.kind == .denied else { throw error }
+        }
+        let list = try? await client.memberList()
+        return ConnectedCluster(
+            id: (live ?? list?.header)?.clusterID ?? 0, revision: live?.revision ?? .max,
+            members: list?.members.map(\.id) ?? [])
     }
 
     /// The changes that the cluster still has; with those of a follower before them, if there is no gap in between.
@@ -239,7 +243,7 @@ extension LostKeysSearch {
         for (index, lineage) in lineages.enumerated() where !backups.isNewer(lineage) {
             // Two clusters can have the same ID.
             if backups.isNeighbour(lineage) || own.map({ $0 != index && lineage.overlaps(lineages[$0]) }) == true {
-                display.warn("\(lineage.histories[0].address) is ignored: it belongs to another cluster")
+                display.warn(FolderBackups.ignoring(OwnBackups.Period(lineage).path))
                 continue
             }
             let spans = lineage.histories.flatMap { history in

@@ -91,8 +91,10 @@ package struct LostKeysSearch: Sendable {
                 guard !found.isComplete || isListed, !isKnown, incident == nil || found.isComplete else { continue }
                 try await add(state, isOnly: sources.count == 1, to: &found)
             case .refusal(let refusal):
-                guard found.isComplete else { throw refusal }
-                display.warn("only the cluster's own history is searched, because \(refusal.message)")
+                // What the cluster's own history has is newer than any backup, and a refusal would withhold it.
+                let hasLoss = !namesKeys && found.entries.contains { $0.leftOut == nil }
+                guard found.isComplete || hasLoss else { throw refusal }
+                found.doubts.append("only the cluster's own history was searched, because \(refusal.message)")
             }
         }
         if case .revision(let revision)? = since, from == nil, let first = found.first, revision < first, first > 2 {

@@ -8,7 +8,7 @@ import PlaybookRecord
 package struct ConnectedCluster: Sendable {
     let id: UInt64
     let revision: Int64
-    private let members: Set<UInt64>
+    let members: Set<UInt64>
 
     init(id: UInt64, revision: Int64, members: [UInt64]) {
         self.id = id
@@ -20,9 +20,6 @@ package struct ConnectedCluster: Sendable {
     package init(_ view: ClusterView?) {
         self.init(id: view?.id ?? 0, revision: view?.revision ?? 0, members: view?.members.map(\.id) ?? [])
     }
-
-    /// Whether a snapshot has the ID of one of the members.
-    func owns(_ snapshot: BackupIdentity) -> Bool { !snapshot.members.isDisjoint(with: members) }
 
     /// Whether a lineage is known to have another cluster ID.
     func isForeign(_ lineage: Lineage) -> Bool { lineage.cluster ?? id != id }
@@ -36,7 +33,7 @@ package struct ConnectedCluster: Sendable {
     ) async throws(BackupProblem) -> OpenedBackup {
         let series = BackupIdentity.series(identities)
         let lineages = try await folder.followed?.lineages(source.reader) ?? []
-        guard let own = OwnBackups(of: self, among: series, lineages) else {
+        guard let own = try await OwnBackups(of: self, among: series, lineages, source.reader) else {
             return Self.doubting(try await newest(folder, identities), among: series, lineages, in: source.name)
         }
         var unknown = identities.filter(\.members.isEmpty)
@@ -50,8 +47,7 @@ package struct ConnectedCluster: Sendable {
             // What another program has uploaded shows its cluster only after the download.
             if let index = unknown.firstIndex(where: { $0.path == choice.path }) {
                 unknown.remove(at: index)
-                let identity = try await backup.identity()
-                if !identity.members.isEmpty, !owns(identity) { continue }
+                if own.isForeign(try await backup.identity()) { continue }
             }
             if let doubt = own.doubt(about: choice.path, revision: choice.revision ?? 0) {
                 choice.doubts.insert(doubt, at: 0)

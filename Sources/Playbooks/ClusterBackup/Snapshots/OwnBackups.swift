@@ -36,25 +36,45 @@ struct OwnBackups {
     /// A nightly backup can be this old anyway.
     private static let day: Int64 = 86_400_000
 
-    let cluster: ConnectedCluster
+    private let cluster: ConnectedCluster
+    /// The IDs of the members that the cluster has, or is known to have had.
+    private let members: Set<UInt64>
     let snapshots: [BackupIdentity]
+    /// The snapshots of each other ID.
+    let foreignSeries: [[BackupIdentity]]
     /// The cluster's period that ends last.
     let last: Period
     /// The periods of other IDs that can be restored, the newest first.
     let others: [Period]
 
     /// Nil if no backup has the cluster's ID.
-    init?(of cluster: ConnectedCluster, among series: [[BackupIdentity]], _ lineages: [Lineage]) {
-        let own = series.filter { $0.contains(where: cluster.owns) }
-        let periods = own.map(Period.init) + lineages.filter { $0.cluster == cluster.id }.map(Period.init)
+    init?(
+        of cluster: ConnectedCluster, among series: [[BackupIdentity]], _ lineages: [Lineage], _ reader: BackupReader
+    ) async throws(BackupProblem) {
+        let followed = lineages.filter { $0.cluster == cluster.id }
+        var members = cluster.members
+        func isOwn(_ series: [BackupIdentity]) -> Bool { series.contains { !$0.members.isDisjoint(with: members) } }
+        // A snapshot has only the IDs of members, and all of them may have been replaced since.
+        if !series.allSatisfy(isOwn) {
+            let stored = followed.flatMap(\.histories).flatMap(\.snapshots).map(\.address)
+            members.formUnion(try await reader.stores.identities(of: stored).flatMap(\.members))
+        }
+        let own = series.filter(isOwn)
+        let periods = own.map(Period.init) + followed.map(Period.init)
         guard let last = periods.max(by: { $0.ended < $1.ended }) else { return nil }
+        let foreign = series.filter { !isOwn($0) }
         self.cluster = cluster
+        self.members = members
         self.last = last
         snapshots = Array(own.joined())
-        let others =
-            series.filter { !own.contains($0) }.map(Period.init)
-            + lineages.filter { cluster.isForeign($0) && $0.newest != nil }.map(Period.init)
-        self.others = others.sorted { $0.ended > $1.ended }
+        foreignSeries = foreign
+        let restorable = lineages.filter { cluster.isForeign($0) && $0.newest != nil }
+        others = (foreign.map(Period.init) + restorable.map(Period.init)).sorted { $0.ended > $1.ended }
+    }
+
+    /// Whether a snapshot is known to have another ID.
+    func isForeign(_ snapshot: BackupIdentity) -> Bool {
+        !snapshot.members.isEmpty && snapshot.members.isDisjoint(with: members)
     }
 
     /// Whether backups go on after the last one of this cluster.

@@ -115,7 +115,8 @@ struct EtcdctlTests {
         "A series of backups stays encrypted, and tells its losses", .needs(.v35),
         arguments: [
             "encryption", "continued_encryption", "plain_on_purpose", "first_id_again", "shared_directory",
-            "stale_own_backup", "stale_own_history", "later_history", "two_clusters",
+            "stale_own_backup", "stale_own_history", "later_history", "neighbour_beside", "replaced_members",
+            "two_clusters",
             "leases_hide_nothing", "late_losses", "reading",
             "built_in_backup", "newest_age",
         ])

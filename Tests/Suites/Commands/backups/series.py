@@ -13,7 +13,7 @@ from pathlib import Path
 
 from backups.retention import RECIPIENT, fill
 from backups.volume import Volume, add_ballast, mounting, space
-from launcher import call_gateway, connect, encoded, eventually, kill
+from launcher import ETCDCTL, call_gateway, connect, encoded, eventually, free_port, kill
 from Releases.web import Web
 from world import TOOL, Cluster
 
@@ -47,6 +47,18 @@ def restore_with_new_id(cluster):
     shutil.rmtree(cluster.folder / "m0")
     cluster.tool("snapshot", "restore", "now.db", "--data-dir", "m0")
     cluster.start(0)
+    cluster.wait()
+
+
+def move_member(cluster):
+    """Replaces the only member by a new one. The cluster keeps its ID."""
+    old = cluster.read("get", "x")["header"]["member_id"]
+    cluster.urls.append(f"http://127.0.0.1:{free_port()}")
+    cluster.peers["m1"] = f"http://127.0.0.1:{free_port()}"
+    cluster.ctl("member", "add", "m1", "--peer-urls", cluster.peers["m1"])
+    cluster.start(1, "existing")
+    cluster.env["ETCDCTL_ENDPOINTS"] = cluster.urls[1]
+    eventually("the member is removed", lambda: not cluster.run(ETCDCTL, "member", "remove", f"{old:x}").returncode)
     cluster.wait()
 
 
@@ -229,9 +241,10 @@ def stale_own_backup():
         cluster.ctl("del", "/new")
         cluster.tool("undelete", "--prefix", "/n", "--from", "backups", "--yes", says="may be stale")
         assert cluster.ctl("get", "/new") == b"/new\nlatest\n"
-        cluster.ctl("del", "/key")
-        cluster.ctl("put", "/later", "1")
-        cluster.ctl("compact", str(cluster.revision()))
+        cluster.ctl("del", "/new")
+        cluster.tool("undelete", "--prefix", "/n", "--from", "backups", "--since", "1h", "--yes", says="may be stale")
+        assert cluster.ctl("get", "/new") == b"/new\nlatest\n"
+        lose_key(cluster)
         cluster.tool("undelete", "--prefix", "/k", "--from", "backups", "--yes", code=3, says="may be stale")
         start_empty(cluster)
         check(other=[9])
@@ -321,6 +334,40 @@ def later_history():
         lose_key(cluster)
         ended = cluster.run(TOOL, *undelete)
         assert ended.returncode and not cluster.ctl("get", "/key"), ended
+
+
+def neighbour_beside():
+    """A neighbour's backups are not used while this cluster has older and newer ones, and the operator hears of it."""
+    with Cluster() as cluster, Cluster() as other:
+        (cluster.folder / "shared").mkdir()
+        other.ctl("put", "/key", "other")
+        cluster.tool("snapshot", "save", "shared/")
+        time.sleep(1)
+        follow_briefly(cluster, other, "other", "shared", 1)
+        cluster.tool("snapshot", "save", "shared/")
+        undelete = "undelete", "/key", "--yes", "--from"
+        cluster.tool(*undelete, "shared", "--revision", "3", code=3, says="name that history")
+        cluster.tool(*undelete, "shared", code=3, says="is ignored")
+
+        follow_briefly(cluster, cluster, "own", "mixed")
+        cluster.tool("snapshot", "save", "mixed/", "--endpoints", other.urls[0])
+        time.sleep(1)
+        follow_briefly(cluster, cluster, "own", "mixed")
+        cluster.tool(*undelete, "mixed", code=3, says=f"{files(cluster, 'mixed')[0].name} is ignored")
+
+
+def replaced_members():
+    """A snapshot whose members have all been replaced is still this cluster's if its history has those members."""
+    with Cluster() as cluster:
+        cluster.ctl("put", "/key", "followed")
+        follow_briefly(cluster, cluster, "own", "backups")
+        cluster.ctl("put", "/key", "saved")
+        cluster.tool("snapshot", "save", "backups/")
+        move_member(cluster)
+        for words in ("undelete", "/key", "--from", "backups"), ("do", "restore-keys", "prefix=/key", "from=backups"):
+            lose_key(cluster)
+            cluster.tool(*words, "--yes")
+            assert cluster.ctl("get", "/key") == b"/key\nsaved\n", words
 
 
 def two_clusters(first=0, seeds=2):
