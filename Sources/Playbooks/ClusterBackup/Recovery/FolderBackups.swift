@@ -28,7 +28,7 @@ struct FolderBackups {
 
     /// Names the newest backup that is skipped, if it is newer than this cluster's or the cluster has no snapshot.
     var notice: String? {
-        guard let own, refusal == nil else { return nil }
+        guard let own else { return nil }
         if let newer = own.others.first(where: own.isNewer) { return "\(newer.skipped); \(OwnBackups.advice)" }
         let skipped = own.foreignSeries.map(OwnBackups.Period.init).filter { !own.mayPrecede($0) }
         guard own.snapshots.isEmpty, let newest = skipped.max(by: { $0.ended < $1.ended }) else { return nil }
@@ -37,13 +37,16 @@ struct FolderBackups {
 
     /// Says that a backup of a cluster that has run beside this one is not used.
     static func ignoring(_ path: String) -> String {
-        "\(path) is ignored: it belongs to another cluster; \(OwnBackups.advice)"
+        "\(path) is ignored: it appears to be from another cluster; \(OwnBackups.advice)"
     }
 
-    /// Why none of them is used; nil unless the cluster's backups are probably stale.
-    var refusal: StepFailure? {
-        guard let own, let doubt = own.doubt(about: own.last.path, revision: own.last.revision) else { return nil }
-        return StepFailure(.refused, doubt.text, help: StepFailure.advice(toChooseAmong: doubt.candidates))
+    /// Refuses the cluster's backups if they are probably stale.
+    func expectCurrent() throws(StepFailure) {
+        guard let own, let doubt = own.doubt(about: own.last.path, revision: own.last.revision) else { return }
+        throw StepFailure(
+            .refused, doubt.text,
+            help: "first look in the cluster's own history, which has the latest values: omit --from and --since. If "
+                + "it does not have the keys, \(StepFailure.advice(toChooseAmong: doubt.candidates))")
     }
 
     /// Whether a lineage has another ID, and cannot be this cluster before a restore.

@@ -11,8 +11,6 @@ enum LossSource: Sendable {
     case changes(Stretch)
     /// A state whose keys the cluster may no longer have: a snapshot, or the last moment before a gap or a restore.
     case state(State)
-    /// Stands for backups that may be stale. A search that has found nothing without them is refused.
-    case refusal(StepFailure)
 
     struct Stretch: Sendable {
         var history: KeyHistory
@@ -73,7 +71,6 @@ enum LossSource: Sendable {
         case .changes(let stretch): stretch.stored?.time ?? Timestamp(milliseconds: 0)
         case .state(let state):
             (state.time ?? Timestamp(milliseconds: 0)).adding(.seconds(state.origin.revision == nil ? 0 : 1))
-        case .refusal: Timestamp(milliseconds: 0)
         }
     }
 }
@@ -93,12 +90,12 @@ extension LostKeysSearch {
         }
         let backups = try await FolderBackups(folder, from, for: try await connectedCluster())
         if let moment { return [.state(try await state(at: moment, in: backups))] }
+        try backups.expectCurrent()
         backups.notice.map(display.warn)
         let snapshots = try backups.snapshots().map(LossSource.state)
-        let refusal = backups.refusal.map { [LossSource.refusal($0)] }
         guard let store = folder.followed else {
             // For a key that is named, a backup alone is enough.
-            return (namesKeys ? [] : [.changes(try await ownHistory(continuing: nil))]) + (refusal ?? snapshots)
+            return namesKeys ? snapshots : [.changes(try await ownHistory(continuing: nil))] + snapshots
         }
         var (stretches, states) = try await recent(in: store, backups)
         let current = stretches.lastIndex(where: \.isOfCluster)
@@ -123,7 +120,7 @@ extension LostKeysSearch {
             display.warn("the cluster's own history is not searched, because this user may not read all keys")
         }
         let stored = stretches.map(LossSource.changes) + states.map { .state($0.state) } + snapshots
-        return own + (refusal ?? stored.sorted { $0.end > $1.end })
+        return own + stored.sorted { $0.end > $1.end }
     }
 
     private func connectedCluster() async throws(StepFailure) -> ConnectedCluster {

@@ -90,11 +90,6 @@ package struct LostKeysSearch: Sendable {
                     && state.revision.map { found.own?.contains($0) == true } == true
                 guard !found.isComplete || isListed, !isKnown, incident == nil || found.isComplete else { continue }
                 try await add(state, isOnly: sources.count == 1, to: &found)
-            case .refusal(let refusal):
-                // What the cluster's own history has is newer than any backup, and a refusal would withhold it.
-                let hasLoss = !namesKeys && found.entries.contains { $0.leftOut == nil }
-                guard found.isComplete || hasLoss else { throw refusal }
-                found.doubts.append("only the cluster's own history was searched, because \(refusal.message)")
             }
         }
         if case .revision(let revision)? = since, from == nil, let first = found.first, revision < first, first > 2 {

@@ -239,13 +239,10 @@ def stale_own_backup():
         # The cluster's own history does not depend on the backups.
         cluster.ctl("put", "/new", "latest")
         cluster.ctl("del", "/new")
-        cluster.tool("undelete", "--prefix", "/n", "--from", "backups", "--yes", says="may be stale")
+        recent = "undelete", "--prefix", "/n", "--yes"
+        cluster.tool(*recent, "--from", "backups", "--since", "1h", code=3, says="omit --from and --since")
+        cluster.tool(*recent)
         assert cluster.ctl("get", "/new") == b"/new\nlatest\n"
-        cluster.ctl("del", "/new")
-        cluster.tool("undelete", "--prefix", "/n", "--from", "backups", "--since", "1h", "--yes", says="may be stale")
-        assert cluster.ctl("get", "/new") == b"/new\nlatest\n"
-        lose_key(cluster)
-        cluster.tool("undelete", "--prefix", "/k", "--from", "backups", "--yes", code=3, says="may be stale")
         start_empty(cluster)
         check(other=[9])
         check(other=[9, 11])
