@@ -27,7 +27,7 @@ struct UndeleteCommand: ClusterCommand {
             In a directory that several clusters share, the command skips the backups that other cluster IDs have \
             stored beside or after this cluster's. If no backup has this cluster's ID, it uses the newest ones. If this \
             cluster's backups may be stale, by the signs that "etcd-playbook explain restore-keys" lists, it asks you \
-            to name one, or to omit --from.
+            to name one, unless you specify --at or --revision.
 
             The command lists incidents, each with the command that undoes it. --yes undoes an incident only if it is \
             the only one in the selection that is not undone yet. Otherwise, it lists them and exits with 3. To restore \

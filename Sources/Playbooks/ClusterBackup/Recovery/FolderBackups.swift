@@ -45,8 +45,8 @@ struct FolderBackups {
         guard let own, let doubt = own.doubt(about: own.last.path, revision: own.last.revision) else { return }
         throw StepFailure(
             .refused, doubt.text,
-            help: "first look in the cluster's own history, which has the latest values: omit --from and --since. If "
-                + "it does not have the keys, \(StepFailure.advice(toChooseAmong: doubt.candidates))")
+            help: "first look in the cluster's own history, which has the latest values: omit --from and --yes. If "
+                + "it does not have all the keys, \(StepFailure.advice(toChooseAmong: doubt.candidates))")
     }
 
     /// Whether a lineage has another ID, and cannot be this cluster before a restore.

@@ -240,7 +240,7 @@ def stale_own_backup():
         cluster.ctl("put", "/new", "latest")
         cluster.ctl("del", "/new")
         recent = "undelete", "--prefix", "/n", "--yes"
-        cluster.tool(*recent, "--from", "backups", "--since", "1h", code=3, says="omit --from and --since")
+        cluster.tool(*recent, "--from", "backups", "--since", "1h", code=3, says="omit --from and --yes")
         cluster.tool(*recent)
         assert cluster.ctl("get", "/new") == b"/new\nlatest\n"
         start_empty(cluster)
