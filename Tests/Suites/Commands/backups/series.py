@@ -292,11 +292,14 @@ def follow_briefly(cluster, source, name, folder, puts=0):
     """Stores one history of `source`, with a snapshot and that many changes."""
     stored = f"{folder}/*/snapshots/0*.db"
     count = len(list(cluster.folder.glob(stored))) + 1
-    words = "--to", folder, "--state-dir", f"{name}-{count}", "--endpoints", source.urls[0]
+    words = "--to", folder, "--state-dir", f"{name}-{count}", "--interval", "1s", "--endpoints", source.urls[0]
     process, _ = cluster.follow(TOOL, "follow", *words)
     eventually("a snapshot is stored", lambda: len(list(cluster.folder.glob(stored))) == count)
     for _ in range(puts):
         source.ctl("put", "/key", name)
+    if puts:
+        history, last = max(cluster.folder.glob(stored)).parents[1], f"log/*-{source.revision():019}-*.seg"
+        eventually("the changes are stored", lambda: list(history.glob(last)))
     process.terminate()
     process.wait()
     # Names have whole seconds, and the last state of a history counts as one second newer than its changes.
@@ -339,7 +342,8 @@ def neighbour_beside():
         (cluster.folder / "shared").mkdir()
         other.ctl("put", "/key", "other")
         cluster.tool("snapshot", "save", "shared/")
-        time.sleep(1)
+        # Within one second, the neighbour's history could still be from before that snapshot.
+        time.sleep(2)
         follow_briefly(cluster, other, "other", "shared", 1)
         cluster.tool("snapshot", "save", "shared/")
         undelete = "undelete", "/key", "--yes", "--from"
