@@ -49,20 +49,23 @@ from backups.series import (
     built_in_backup,
     continued_encryption,
     encryption,
-    first_id_again,
     late_losses,
-    later_history,
     leases_hide_nothing,
-    neighbour_beside,
     new_identity,
     newest_age,
     plain_on_purpose,
     reading,
+)
+from backups.shared_directories import (
+    first_id_again,
+    later_history,
+    neighbour_beside,
     replaced_members,
     shared_directory,
     stale_own_backup,
     stale_own_history,
     two_clusters,
+    unlisted_members,
 )
 from backups.side_faults import side_faults
 from backups.year import year
@@ -339,6 +342,7 @@ TRIALS = {
         room, year,
         continued_encryption, plain_on_purpose, first_id_again, shared_directory,
         stale_own_backup, stale_own_history, later_history, neighbour_beside, replaced_members, two_clusters,
+        unlisted_members,
         encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,

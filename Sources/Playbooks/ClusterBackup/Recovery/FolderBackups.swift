@@ -24,6 +24,10 @@ struct FolderBackups {
             lineages = try await folder.followed?.lineages(source.reader) ?? []
             own = try await OwnBackups(of: cluster, among: BackupIdentity.series(identities), lineages, source.reader)
         } catch { throw StepFailure(error) }
+        guard own == nil,
+            let doubt = cluster.doubtWithoutMembers(BackupIdentity.series(identities), lineages, in: source.name)
+        else { return }
+        throw StepFailure(.refused, doubt.text, help: StepFailure.advice(toChooseAmong: doubt.candidates))
     }
 
     /// Names the newest backup that is skipped, if it is newer than this cluster's or the cluster has no snapshot.

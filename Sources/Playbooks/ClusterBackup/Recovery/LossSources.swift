@@ -129,10 +129,11 @@ extension LostKeysSearch {
             // A user who may read only some keys can still restore those of a named moment.
             guard error.kind == .denied else { throw error }
         }
+        // Some releases of etcd show the list only to root.
         let list = try? await client.memberList()
         return ConnectedCluster(
             id: (live ?? list?.header)?.clusterID ?? 0, revision: live?.revision ?? .max,
-            members: list?.members.map(\.id) ?? [])
+            members: list?.members.map(\.id) ?? [live?.memberID].compactMap(\.self), hasAllMembers: list != nil)
     }
 
     /// The changes that the cluster still has; with those of a follower before them, if there is no gap in between.

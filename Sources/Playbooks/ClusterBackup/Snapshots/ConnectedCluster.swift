@@ -9,16 +9,21 @@ package struct ConnectedCluster: Sendable {
     let id: UInt64
     let revision: Int64
     let members: Set<UInt64>
+    /// False if the member list could not be read. A snapshot without a known member may then still be this cluster's.
+    private let hasAllMembers: Bool
 
-    init(id: UInt64, revision: Int64, members: [UInt64]) {
+    init(id: UInt64, revision: Int64, members: [UInt64], hasAllMembers: Bool) {
         self.id = id
         self.revision = revision
         self.members = Set(members)
+        self.hasAllMembers = hasAllMembers
     }
 
     /// - Parameter view: nil for a cluster that does not say who it is, and so has no backups of its own.
     package init(_ view: ClusterView?) {
-        self.init(id: view?.id ?? 0, revision: view?.revision ?? 0, members: view?.members.map(\.id) ?? [])
+        self.init(
+            id: view?.id ?? 0, revision: view?.revision ?? 0, members: view?.members.map(\.id) ?? [],
+            hasAllMembers: view?.members.allSatisfy { $0.withheld?.hidesMembers != true } ?? false)
     }
 
     /// Whether a lineage is known to have another cluster ID.
@@ -34,7 +39,13 @@ package struct ConnectedCluster: Sendable {
         let series = BackupIdentity.series(identities)
         let lineages = try await folder.followed?.lineages(source.reader) ?? []
         guard let own = try await OwnBackups(of: self, among: series, lineages, source.reader) else {
-            return Self.doubting(try await newest(folder, identities), among: series, lineages, in: source.name)
+            let backup = try await newest(folder, identities)
+            let doubt =
+                doubtWithoutMembers(series, lineages, in: source.name)
+                ?? Self.doubtAmongOthers(series, lineages, in: source.name)
+            guard let doubt, var choice = backup.choice else { return backup }
+            choice.doubts.insert(doubt, at: 0)
+            return OpenedBackup(backup.file, name: backup.name, choice: choice)
         }
         var unknown = identities.filter(\.members.isEmpty)
         var part = folder
@@ -60,17 +71,32 @@ package struct ConnectedCluster: Sendable {
         }
     }
 
-    /// The newest backup of all, with a doubt if the folder has several clusters.
-    private static func doubting(
-        _ backup: OpenedBackup, among series: [[BackupIdentity]], _ lineages: [Lineage], in folder: String
-    ) -> OpenedBackup {
-        let followed = Dictionary(lineages.compactMap { lineage in lineage.cluster.map { ($0, lineage) } }) { $1 }
-        guard series.count > 1 || followed.count > 1, var choice = backup.choice else { return backup }
-        let paths = series.map { $0[0].path } + followed.values.compactMap { $0.newest.map { "\($0.history.address)" } }
-        let doubt =
+    /// For a folder with no backup that is known to be this cluster's: the doubt if only the member list could tell.
+    func doubtWithoutMembers(_ series: [[BackupIdentity]], _ lineages: [Lineage], in folder: String) -> Doubt? {
+        let paths = Self.newestOfEach(series, lineages)
+        guard !hasAllMembers, !series.isEmpty, paths.count > 1 else { return nil }
+        return Doubt(
+            "the cluster's member list could not be read, so it is unknown which backups in \(folder) are from "
+                + "this cluster",
+            candidates: paths)
+    }
+
+    /// For a folder with no backup of this cluster: the doubt if it has several other clusters.
+    private static func doubtAmongOthers(
+        _ series: [[BackupIdentity]], _ lineages: [Lineage], in folder: String
+    ) -> Doubt? {
+        guard series.count > 1 || Set(lineages.compactMap(\.cluster)).count > 1 else { return nil }
+        let paths = newestOfEach(series, lineages)
+        return Doubt(
             "\(folder) has backups from several clusters, and none from the connected cluster. The newest "
-            + "backups of these clusters are \(HumanValue.list(paths.sorted()))"
-        choice.doubts.insert(Doubt(doubt, candidates: paths.sorted()), at: 0)
-        return OpenedBackup(backup.file, name: backup.name, choice: choice)
+                + "backups of these clusters are \(HumanValue.list(paths))",
+            candidates: paths)
+    }
+
+    /// The paths of the newest snapshot and the newest history of each cluster ID.
+    private static func newestOfEach(_ series: [[BackupIdentity]], _ lineages: [Lineage]) -> [String] {
+        let followed = Dictionary(lineages.compactMap { lineage in lineage.cluster.map { ($0, lineage) } }) { $1 }
+        let histories = followed.values.compactMap { $0.newest.map { "\($0.history.address)" } }
+        return (series.map { $0[0].path } + histories).sorted()
     }
 }

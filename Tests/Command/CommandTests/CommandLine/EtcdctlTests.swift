@@ -116,9 +116,8 @@ struct EtcdctlTests {
         arguments: [
             "encryption", "continued_encryption", "plain_on_purpose", "first_id_again", "shared_directory",
             "stale_own_backup", "stale_own_history", "later_history", "neighbour_beside", "replaced_members",
-            "two_clusters",
-            "leases_hide_nothing", "late_losses", "reading",
-            "built_in_backup", "newest_age",
+            "two_clusters", "unlisted_members", "leases_hide_nothing", "late_losses", "reading", "built_in_backup",
+            "newest_age",
         ])
     func series(name: String) async throws { try await EtcdctlTrial.run(name) }
 
