@@ -154,7 +154,9 @@ class WrappedTwins(Twins):
 
 
 def enable_authentication(cluster):
-    for line in f"user add {ROOT}", "user grant-role root root", "auth enable":
+    # After the next change of a user, etcd 3.5 can briefly find root's record from before the grant in its read
+    # buffer, and deny every request of root. A defragmentation discards that buffer.
+    for line in f"user add {ROOT}", "user grant-role root root", "defrag", "auth enable":
         cluster.ctl(*line.split())
 
 
