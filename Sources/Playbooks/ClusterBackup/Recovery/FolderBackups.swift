@@ -19,15 +19,16 @@ struct FolderBackups {
         self.source = source
         self.cluster = cluster
         store = folder.followed
+        let doubt: Doubt?
         do throws(BackupProblem) {
             identities = try await source.reader.stores.identities(of: folder.backups)
             lineages = try await folder.followed?.lineages(source.reader) ?? []
             own = try await OwnBackups(of: cluster, among: BackupIdentity.series(identities), lineages, source.reader)
+            doubt = own == nil ? try await cluster.doubtWithoutMembers(identities, lineages, source) : nil
         } catch { throw StepFailure(error) }
-        guard own == nil,
-            let doubt = cluster.doubtWithoutMembers(BackupIdentity.series(identities), lineages, in: source.name)
-        else { return }
-        throw StepFailure(.refused, doubt.text, help: StepFailure.advice(toChooseAmong: doubt.candidates))
+        if let doubt {
+            throw StepFailure(.refused, doubt.text, help: StepFailure.advice(toChooseAmong: doubt.candidates))
+        }
     }
 
     /// Names the newest backup that is skipped, if it is newer than this cluster's or the cluster has no snapshot.
@@ -45,12 +46,14 @@ struct FolderBackups {
     }
 
     /// Refuses the cluster's backups if they are probably stale.
-    func expectCurrent() throws(StepFailure) {
+    func expectCurrent(since: Since?) throws(StepFailure) {
         guard let own, let doubt = own.doubt(about: own.last.path, revision: own.last.revision) else { return }
+        // The cluster's own history has no times.
+        let flags = if case .time? = since { "--from and --since" } else { "--from" }
         throw StepFailure(
             .refused, doubt.text,
-            help: "first look in the cluster's own history, which has the latest values: omit --from and --yes. If "
-                + "it does not have all the keys, \(StepFailure.advice(toChooseAmong: doubt.candidates))")
+            help: "first look in the cluster's own history, which has the latest values: replace \(flags) with "
+                + "--dry-run. If it does not have all the keys, \(StepFailure.advice(toChooseAmong: doubt.candidates))")
     }
 
     /// Whether a lineage has another ID, and cannot be this cluster before a restore.

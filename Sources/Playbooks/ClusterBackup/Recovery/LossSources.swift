@@ -90,7 +90,7 @@ extension LostKeysSearch {
         }
         let backups = try await FolderBackups(folder, from, for: try await connectedCluster())
         if let moment { return [.state(try await state(at: moment, in: backups))] }
-        try backups.expectCurrent()
+        try backups.expectCurrent(since: since)
         backups.notice.map(display.warn)
         let snapshots = try backups.snapshots().map(LossSource.state)
         guard let store = folder.followed else {

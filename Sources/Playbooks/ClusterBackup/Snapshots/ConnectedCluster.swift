@@ -6,6 +6,7 @@ import PlaybookRecord
 
 /// The cluster that a backup is restored into. Other clusters can have backups in the same folder.
 package struct ConnectedCluster: Sendable {
+    /// Zero if it is unknown.
     let id: UInt64
     let revision: Int64
     let members: Set<UInt64>
@@ -41,7 +42,7 @@ package struct ConnectedCluster: Sendable {
         guard let own = try await OwnBackups(of: self, among: series, lineages, source.reader) else {
             let backup = try await newest(folder, identities)
             let doubt =
-                doubtWithoutMembers(series, lineages, in: source.name)
+                try await doubtWithoutMembers(identities, lineages, source)
                 ?? Self.doubtAmongOthers(series, lineages, in: source.name)
             guard let doubt, var choice = backup.choice else { return backup }
             choice.doubts.insert(doubt, at: 0)
@@ -72,25 +73,35 @@ package struct ConnectedCluster: Sendable {
     }
 
     /// For a folder with no backup that is known to be this cluster's: the doubt if only the member list could tell.
-    func doubtWithoutMembers(_ series: [[BackupIdentity]], _ lineages: [Lineage], in folder: String) -> Doubt? {
-        let paths = Self.newestOfEach(series, lineages)
-        guard !hasAllMembers, !series.isEmpty, paths.count > 1 else { return nil }
+    func doubtWithoutMembers(
+        _ identities: [BackupIdentity], _ lineages: [Lineage], _ source: BackupSource
+    ) async throws(BackupProblem) -> Doubt? {
+        let series = BackupIdentity.series(identities)
+        // The cluster's ID alone identifies its histories.
+        guard !hasAllMembers, id == 0 || !series.isEmpty else { return nil }
+        let stored = lineages.flatMap(\.histories).flatMap(\.snapshots).map(\.address)
+        let all = identities + (try await source.reader.stores.identities(of: stored))
+        guard Self.hasSeveralClusters(BackupIdentity.series(all), lineages) else { return nil }
         return Doubt(
-            "the cluster's member list could not be read, so it is unknown which backups in \(folder) are from "
-                + "this cluster",
-            candidates: paths)
+            "\(source.name) has backups from several clusters, and the member list that identifies this cluster could "
+                + "not be read",
+            candidates: Self.newestOfEach(series, lineages))
     }
 
     /// For a folder with no backup of this cluster: the doubt if it has several other clusters.
     private static func doubtAmongOthers(
         _ series: [[BackupIdentity]], _ lineages: [Lineage], in folder: String
     ) -> Doubt? {
-        guard series.count > 1 || Set(lineages.compactMap(\.cluster)).count > 1 else { return nil }
+        guard hasSeveralClusters(series, lineages) else { return nil }
         let paths = newestOfEach(series, lineages)
         return Doubt(
             "\(folder) has backups from several clusters, and none from the connected cluster. The newest "
                 + "backups of these clusters are \(HumanValue.list(paths))",
             candidates: paths)
+    }
+
+    private static func hasSeveralClusters(_ series: [[BackupIdentity]], _ lineages: [Lineage]) -> Bool {
+        series.count > 1 || Set(lineages.compactMap(\.cluster)).count > 1
     }
 
     /// The paths of the newest snapshot and the newest history of each cluster ID.

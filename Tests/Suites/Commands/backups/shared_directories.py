@@ -14,6 +14,7 @@ from backups.series import (
     restore_with_new_id,
     start_empty,
 )
+from etcdctl.wrappers import enable_authentication
 from health.lost_writes import Relay
 from launcher import ETCDCTL, eventually, free_port
 from world import TOOL, Cluster
@@ -114,7 +115,11 @@ def stale_own_backup():
         cluster.ctl("put", "/new", "latest")
         cluster.ctl("del", "/new")
         recent = "undelete", "--prefix", "/n", "--yes"
-        cluster.tool(*recent, "--from", "backups", "--since", "1h", code=3, says="omit --from and --yes")
+        for since, flags in ("1h", "--from and --since"), (str(cluster.revision()), "--from"):
+            cluster.tool(*recent, "--from", "backups", "--since", since, code=3, says=f"replace {flags} with --dry-run")
+        for kept in (), ("--since", str(cluster.revision())):
+            cluster.tool(*recent, *kept, "--dry-run", says="/new")
+            assert not cluster.ctl("get", "/new")
         cluster.tool(*recent)
         assert cluster.ctl("get", "/new") == b"/new\nlatest\n"
         start_empty(cluster)
@@ -278,15 +283,35 @@ def unlisted_members():
         for folder in "shared", "alone":
             (cluster.folder / folder).mkdir()
             cluster.tool("snapshot", "save", f"{folder}/")
-        time.sleep(1)
+        for folder in "alone", "followed":
+            follow_briefly(cluster, cluster, f"own-{folder}", folder)
+        follow_briefly(cluster, other, "other", "followed", 1)
         cluster.tool("snapshot", "save", "shared/", "--endpoints", other.urls[0])
         assert undelete("shared") == b"own\n"
 
         # No snapshot has the member that responds now.
         move_member(cluster)
         relay.targets = cluster.urls[1:]
-        assert undelete("alone") == b"own\n"
         assert not undelete("shared", code=3, says=f"--from shared/{files(cluster, 'shared')[0].name}")
+
+        # After a restore, the snapshot and the history of the earlier ID still count as one cluster.
+        with Cluster() as restored:
+            relay.targets = restored.urls
+            undelete("alone")
+            assert restored.ctl("get", "/key") == b"/key\nown\n"
+
+        # A user who may not read the first key does not even learn the cluster's ID.
+        relay.targets = cluster.urls[1:]
+        for line in "user add app:Hd4nRt8b", "role add app", "user grant-role app app":
+            cluster.ctl(*line.split())
+        for prefix in "/key", "/etcd-playbook/":
+            cluster.ctl("role", "grant-permission", "app", "readwrite", "--prefix", prefix)
+        enable_authentication(cluster)
+        cluster.env["ETCDCTL_USER"] = "app:Hd4nRt8b"
+        relay.is_armed = True
+        words = "undelete", "--prefix", "/", "--from", "followed", "--revision", "3", "--yes", "--endpoints", relay.url
+        cluster.tool(*words, code=3, says="could not be read")
+        assert not cluster.ctl("get", "/key")
 
 
 def two_clusters(first=0, seeds=2):
