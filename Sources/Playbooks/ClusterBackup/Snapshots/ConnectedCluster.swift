@@ -79,12 +79,13 @@ package struct ConnectedCluster: Sendable {
         let series = BackupIdentity.series(identities)
         // The cluster's ID alone identifies its histories.
         guard !hasAllMembers, id == 0 || !series.isEmpty else { return nil }
-        let stored = lineages.flatMap(\.histories).flatMap(\.snapshots).map(\.address)
+        // Only the members of a history's snapshots relate it to other snapshots.
+        let stored = series.isEmpty ? [] : lineages.flatMap(\.histories).flatMap(\.snapshots).map(\.address)
         let all = identities + (try await source.reader.stores.identities(of: stored))
         guard Self.hasSeveralClusters(BackupIdentity.series(all), lineages) else { return nil }
         return Doubt(
-            "\(source.name) has backups from several clusters, and the member list that identifies this cluster could "
-                + "not be read",
+            "\(source.name) appears to have backups from several clusters, and the member list that identifies this "
+                + "cluster could not be read",
             candidates: Self.newestOfEach(series, lineages))
     }
 

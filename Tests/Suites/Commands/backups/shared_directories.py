@@ -6,6 +6,7 @@ import re
 import shutil
 import socket
 import time
+from types import SimpleNamespace
 
 from backups.series import (
     ENCRYPTED,
@@ -283,7 +284,7 @@ def unlisted_members():
         for folder in "shared", "alone":
             (cluster.folder / folder).mkdir()
             cluster.tool("snapshot", "save", f"{folder}/")
-        for folder in "alone", "followed":
+        for folder in "alone", "followed", "moved":
             follow_briefly(cluster, cluster, f"own-{folder}", folder)
         follow_briefly(cluster, other, "other", "followed", 1)
         cluster.tool("snapshot", "save", "shared/", "--endpoints", other.urls[0])
@@ -302,16 +303,22 @@ def unlisted_members():
 
         # A user who may not read the first key does not even learn the cluster's ID.
         relay.targets = cluster.urls[1:]
+        cluster.ctl("put", "/key", "moved")
+        follow_briefly(cluster, SimpleNamespace(urls=relay.targets), "moved", "moved")
+        lose_key(cluster)
         for line in "user add app:Hd4nRt8b", "role add app", "user grant-role app app":
             cluster.ctl(*line.split())
         for prefix in "/key", "/etcd-playbook/":
             cluster.ctl("role", "grant-permission", "app", "readwrite", "--prefix", prefix)
         enable_authentication(cluster)
         cluster.env["ETCDCTL_USER"] = "app:Hd4nRt8b"
+        words = "undelete", "--prefix", "/", "--yes", "--endpoints", relay.url, "--from"
         relay.is_armed = True
-        words = "undelete", "--prefix", "/", "--from", "followed", "--revision", "3", "--yes", "--endpoints", relay.url
-        cluster.tool(*words, code=3, says="could not be read")
+        cluster.tool(*words, "followed", "--revision", "3", code=3, says="could not be read")
         assert not cluster.ctl("get", "/key")
+        relay.is_armed = True
+        cluster.tool(*words, "moved", "--revision", "2")
+        assert cluster.ctl("get", "/key") == b"/key\nown\n"
 
 
 def two_clusters(first=0, seeds=2):
