@@ -124,16 +124,18 @@ extension LostKeysSearch {
     }
 
     private func connectedCluster() async throws(StepFailure) -> ConnectedCluster {
-        var live: ResponseHeader?
+        let live: ResponseHeader
         do throws(StepFailure) { live = try await header() } catch {
-            // A user who may read only some keys can still restore those of a named moment.
+            // A user who may read only some keys can still restore those of a named moment. An empty transaction needs
+            // no permission, but the member answers it without asking the leader.
             guard error.kind == .denied else { throw error }
+            live = try await cluster.evaluate(Txn(), over: []).header
         }
         // Some releases of etcd show the list only to root.
         let list = try? await client.memberList()
         return ConnectedCluster(
-            id: (live ?? list?.header)?.clusterID ?? 0, revision: live?.revision ?? .max,
-            members: list?.members.map(\.id) ?? [live?.memberID].compactMap(\.self), hasAllMembers: list != nil)
+            id: live.clusterID, revision: live.revision, members: list?.members.map(\.id) ?? [live.memberID],
+            hasAllMembers: list != nil)
     }
 
     /// The changes that the cluster still has; with those of a follower before them, if there is no gap in between.

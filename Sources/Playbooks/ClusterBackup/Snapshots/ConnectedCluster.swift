@@ -78,9 +78,9 @@ package struct ConnectedCluster: Sendable {
     ) async throws(BackupProblem) -> Doubt? {
         let series = BackupIdentity.series(identities)
         // The cluster's ID alone identifies its histories.
-        guard !hasAllMembers, id == 0 || !series.isEmpty else { return nil }
+        guard !hasAllMembers, !series.isEmpty else { return nil }
         // Only the members of a history's snapshots relate it to other snapshots.
-        let stored = series.isEmpty ? [] : lineages.flatMap(\.histories).flatMap(\.snapshots).map(\.address)
+        let stored = lineages.flatMap(\.histories).flatMap(\.snapshots).map(\.address)
         let all = identities + (try await source.reader.stores.identities(of: stored))
         guard Self.hasSeveralClusters(BackupIdentity.series(all), lineages) else { return nil }
         return Doubt(

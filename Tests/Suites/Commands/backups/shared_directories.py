@@ -301,10 +301,11 @@ def unlisted_members():
             undelete("alone")
             assert restored.ctl("get", "/key") == b"/key\nown\n"
 
-        # A user who may not read the first key does not even learn the cluster's ID.
+        # A user who may not read the first key gets this cluster's values, too.
         relay.targets = cluster.urls[1:]
         cluster.ctl("put", "/key", "moved")
         follow_briefly(cluster, SimpleNamespace(urls=relay.targets), "moved", "moved")
+        cluster.tool("snapshot", "save", "moved/", "--endpoints", relay.targets[0])
         lose_key(cluster)
         for line in "user add app:Hd4nRt8b", "role add app", "user grant-role app app":
             cluster.ctl(*line.split())
@@ -314,11 +315,12 @@ def unlisted_members():
         cluster.env["ETCDCTL_USER"] = "app:Hd4nRt8b"
         words = "undelete", "--prefix", "/", "--yes", "--endpoints", relay.url, "--from"
         relay.is_armed = True
-        cluster.tool(*words, "followed", "--revision", "3", code=3, says="could not be read")
-        assert not cluster.ctl("get", "/key")
-        relay.is_armed = True
         cluster.tool(*words, "moved", "--revision", "2")
-        assert cluster.ctl("get", "/key") == b"/key\nown\n"
+        assert not relay.is_armed and cluster.ctl("get", "/key") == b"/key\nown\n"
+        cluster.ctl("del", "/key")
+        relay.is_armed = True
+        cluster.tool(*words, "followed", "--revision", "3", code=3, says="which is from another cluster")
+        assert not relay.is_armed and not cluster.ctl("get", "/key")
 
 
 def two_clusters(first=0, seeds=2):
