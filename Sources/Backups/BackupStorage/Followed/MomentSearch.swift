@@ -33,7 +33,7 @@ package struct Doubt: Sendable, Hashable {
 package struct MomentSearch: Sendable {
     let store: ContinuousBackupStore
     let reader: BackupReader
-    let lineages: [Lineage]
+    package let lineages: [Lineage]
     let now: Timestamp
 
     package init(_ store: ContinuousBackupStore, _ reader: BackupReader, now: Timestamp = .now())

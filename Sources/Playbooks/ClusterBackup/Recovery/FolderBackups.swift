@@ -56,14 +56,6 @@ struct FolderBackups {
                 + "--dry-run. If it does not have all the keys, \(StepFailure.advice(toChooseAmong: doubt.candidates))")
     }
 
-    /// Whether a lineage has another ID, and cannot be this cluster before a restore.
-    func isNeighbour(_ lineage: Lineage) -> Bool {
-        cluster.isForeign(lineage) && own?.mayPrecede(.init(lineage)) == false
-    }
-
-    /// Whether a lineage has another ID, and goes on after this cluster's last backup.
-    func isNewer(_ lineage: Lineage) -> Bool { cluster.isForeign(lineage) && own?.isNewer(.init(lineage)) == true }
-
     /// The snapshots of one cluster, the newest first.
     func snapshots() throws(StepFailure) -> [LossSource.State] {
         var usable = identities
@@ -86,26 +78,13 @@ struct FolderBackups {
 
     /// Refuses a moment that the history of a neighbour has.
     func expectOwn(_ moment: Moment) throws(StepFailure) {
-        func history(where isWanted: (Lineage) -> Bool) -> History? {
-            lineages.filter(isWanted).flatMap { lineage in
-                lineage.histories.filter { history in
-                    switch moment {
-                    case .revision(let revision): history.spans.contains { $0.revisions.contains(revision) }
-                    case .time(let time): history.began <= time && (isNewer(lineage) || time <= history.ended)
-                    case .newest: isNewer(lineage)
-                    }
-                }
-            }.last
-        }
         func flag(_ path: String) -> String { "--from \(CommandWords.quoted(CommandWords.path(path)))" }
-        guard let own, let other = history(where: isNeighbour) else { return }
-        let ours = history { $0.cluster == cluster.id }
+        guard let own, let found = own.foreign(moment, in: lineages) else { return }
         throw StepFailure(
-            .refused,
-            "that point is in \(other.address), which is from another cluster, or from this cluster after a restore",
-            help: ours.map { "this cluster's history has that point too; to use it, specify \(flag("\($0.address)"))" }
+            .refused, found.text,
+            help: found.ownHistory.map { "this cluster's history has that point too; to use it, specify \(flag($0))" }
                 ?? "this cluster's newest backup is \(own.last.path). To use that point anyway, name that history: "
-                + flag("\(other.address)"))
+                + flag(found.history))
     }
 }
 

@@ -240,9 +240,10 @@ extension LostKeysSearch {
         }
         var found: [LossSource.Stretch] = []
         var states: [(LossSource.State, Bool)] = []
-        for (index, lineage) in lineages.enumerated() where !backups.isNewer(lineage) {
+        for (index, lineage) in lineages.enumerated() where backups.own?.isNewer(lineage) != true {
             // Two clusters can have the same ID.
-            if backups.isNeighbour(lineage) || own.map({ $0 != index && lineage.overlaps(lineages[$0]) }) == true {
+            let isBeside = own.map { $0 != index && lineage.overlaps(lineages[$0]) } == true
+            if isBeside || backups.own?.isNeighbour(lineage) == true {
                 display.warn(FolderBackups.ignoring(OwnBackups.Period(lineage).path))
                 continue
             }

@@ -35,8 +35,13 @@ extension OpenedBackup {
                 try await newest(in: part, identities, source, skipsDamaged, display)
             }
         }
-        let (file, choice) = try await restore(
-            try await MomentSearch(followed, source.reader).find(moment), source, gaps: folder.gaps, display)
+        let search = try await MomentSearch(followed, source.reader)
+        var (file, choice) = try await restore(try await search.find(moment), source, gaps: folder.gaps, display)
+        if search.lineages.count > 1 || !folder.backups.isEmpty, let cluster = await preferring() {
+            let series = BackupIdentity.series(try await source.reader.stores.identities(of: folder.backups))
+            let own = try await OwnBackups(of: cluster, among: series, search.lineages, source.reader)
+            if let found = own?.foreign(moment, in: search.lineages) { choice.doubts.insert(found.doubt, at: 0) }
+        }
         return OpenedBackup(file, name: source.name, choice: choice, display)
     }
 

@@ -32,6 +32,19 @@ struct OwnBackups {
         var skipped: String { "a newer backup is skipped: \(path) has another cluster ID" }
     }
 
+    /// A moment that the history of a neighbour has.
+    struct ForeignMoment {
+        let history: String
+        /// This cluster's history that has the moment too.
+        let ownHistory: String?
+
+        var text: String {
+            "that point is in \(history), which is from another cluster, or from this cluster after a restore"
+        }
+
+        var doubt: Doubt { Doubt(text, candidates: ownHistory.map { [$0, history] } ?? []) }
+    }
+
     static let advice = "to use it, specify its path"
     /// A nightly backup can be this old anyway.
     private static let day: Int64 = 86_400_000
@@ -83,6 +96,29 @@ struct OwnBackups {
     /// Whether the backups of another ID can be those of this cluster before a restore.
     func mayPrecede(_ other: Period) -> Bool {
         !isNewer(other) && other.ended <= Timestamp(milliseconds: last.began).adding(Lineage.handover).milliseconds
+    }
+
+    /// Whether a lineage has another ID, and goes on after this cluster's last backup.
+    func isNewer(_ lineage: Lineage) -> Bool { cluster.isForeign(lineage) && isNewer(Period(lineage)) }
+
+    /// Whether a lineage has another ID, and cannot be this cluster before a restore.
+    func isNeighbour(_ lineage: Lineage) -> Bool { cluster.isForeign(lineage) && !mayPrecede(Period(lineage)) }
+
+    /// Nil if no neighbour's history has this moment.
+    func foreign(_ moment: Moment, in lineages: [Lineage]) -> ForeignMoment? {
+        func history(where isWanted: (Lineage) -> Bool) -> String? {
+            lineages.filter(isWanted).flatMap { lineage in
+                lineage.histories.filter { history in
+                    switch moment {
+                    case .revision(let revision): history.spans.contains { $0.revisions.contains(revision) }
+                    case .time(let time): history.began <= time && (isNewer(lineage) || time <= history.ended)
+                    case .newest: isNewer(lineage)
+                    }
+                }
+            }.last.map { "\($0.address)" }
+        }
+        guard let other = history(where: isNeighbour) else { return nil }
+        return ForeignMoment(history: other, ownHistory: history { $0.cluster == cluster.id })
     }
 
     /// Refuses to choose if the cluster's newest backup, which has this path and revision, is probably stale.

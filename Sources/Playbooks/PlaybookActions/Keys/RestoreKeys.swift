@@ -22,7 +22,8 @@ struct RestoreKeys: Action, ReadsFiles {
 
         If from is a directory, the step uses the newest backup of the connected cluster, and warns if another \
         cluster has a newer one. It is refused, and names the candidates, if the directory has backups of several \
-        other clusters and none of this one.
+        other clusters and none of this one. It is also refused if at or revision names a point in the history of a \
+        cluster that was backed up there beside or after this one. To use such a history, set from to its path.
 
         A restore can change the cluster's ID for a while, so a newer backup with another ID may be this cluster's too. \
         If there is one, the step is also refused if two of these signs are present: all backups of that ID are newer \

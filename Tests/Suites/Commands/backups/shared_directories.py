@@ -206,8 +206,16 @@ def later_history():
         own, newer = (path.name for path in sorted(cluster.folder.glob("followed/*")))
         cluster.tool(*undelete, "--revision", "2", code=3, says=f"specify --from followed/{own}")
         cluster.tool(*undelete, "--revision", "6", code=3, says=f"name that history: --from followed/{newer}")
+        restore = "do", "restore-keys", "prefix=/key", "--yes"
+        cluster.tool(*restore, "from=followed", f"at={moment}", code=3, says="which is from another cluster")
+        cluster.tool(*restore, "from=followed", "revision=6", code=3, says=f"set from=followed/{newer} revision=6")
+        cluster.tool(*restore, "from=followed", "revision=2", code=3, says=f"set from=followed/{own}")
         cluster.tool(*undelete, says="a newer backup is skipped")
         assert cluster.ctl("get", "/key") == b"/key\nown\n"
+        for name, history, revision in ("own", own, 2), ("other", newer, 6):
+            lose_key(cluster)
+            cluster.tool(*restore, f"from=followed/{history}", f"revision={revision}")
+            assert cluster.ctl("get", "/key") == f"/key\n{name}\n".encode()
 
         # The neighbour's history is no substitute for one that cannot be restored.
         shutil.rmtree(cluster.folder / "followed" / own / "snapshots")
@@ -229,6 +237,11 @@ def neighbour_beside():
         undelete = "undelete", "/key", "--yes", "--from"
         cluster.tool(*undelete, "shared", "--revision", "3", code=3, says="name that history")
         cluster.tool(*undelete, "shared", code=3, says="is ignored")
+        restore = "do", "restore-keys", "prefix=/key", "from=shared", "revision=3", "--yes"
+        cluster.tool(*restore, code=3, says="which is from another cluster")
+        cluster.tool(*undelete, str(next(cluster.folder.glob("shared/*/log")).parent), "--revision", "3")
+        assert cluster.ctl("get", "/key") == b"/key\nother\n"
+        lose_key(cluster)
 
         follow_briefly(cluster, cluster, "own", "mixed")
         cluster.tool("snapshot", "save", "mixed/", "--endpoints", other.urls[0])
@@ -327,7 +340,7 @@ def two_clusters(first=0, seeds=2):
     """Two clusters store snapshots and histories in one directory, in a random order.
 
     Once the connected cluster has a backup there, it gets its own value of a key that both have, and never a key
-    that the neighbour has written since.
+    that the neighbour has written since. A revision that the neighbour has stored since is refused.
     """
     for seed in range(first, first + seeds):
         chance = random.Random(seed)
@@ -359,3 +372,12 @@ def two_clusters(first=0, seeds=2):
                     keys = set(cluster.ctl("get", "--prefix", "/", "--keys-only").split())
                     result = ended.returncode, cluster.ctl("get", "/key"), keys & foreign
                     assert result == (0, b"/key\nown\n", set()), (seed, done, result, ended)
+                if done[-1] != ("other", "follow"):
+                    continue
+                lose_key(cluster)
+                for words in (
+                    ("undelete", "/key", "--from", "shared", "--revision", str(other.revision())),
+                    ("do", "restore-keys", "prefix=/key", "from=shared", f"revision={other.revision()}"),
+                ):
+                    ended = cluster.run(TOOL, *words, "--yes")
+                    assert (ended.returncode, cluster.ctl("get", "/key")) == (3, b""), (seed, done, ended)
