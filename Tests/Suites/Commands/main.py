@@ -57,6 +57,7 @@ from backups.series import (
     reading,
 )
 from backups.shared_directories import (
+    denied_snapshot,
     first_id_again,
     later_history,
     neighbour_beside,
@@ -342,7 +343,7 @@ TRIALS = {
         room, year,
         continued_encryption, plain_on_purpose, first_id_again, shared_directory,
         stale_own_backup, stale_own_history, later_history, neighbour_beside, replaced_members, two_clusters,
-        unlisted_members,
+        unlisted_members, denied_snapshot,
         encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,

@@ -15,14 +15,21 @@ struct FolderBackups {
     let own: OwnBackups?
     private let identities: [BackupIdentity]
 
-    init(_ folder: BackupFolder, _ source: BackupSource, for cluster: ConnectedCluster) async throws(StepFailure) {
+    /// - Parameter namesMoment: whether only one moment is wanted.
+    init(
+        _ folder: BackupFolder, _ source: BackupSource, for cluster: ConnectedCluster, namesMoment: Bool
+    ) async throws(StepFailure) {
         self.source = source
         self.cluster = cluster
         store = folder.followed
         let doubt: Doubt?
         do throws(BackupProblem) {
-            identities = try await source.reader.stores.identities(of: folder.backups)
             lineages = try await folder.followed?.lineages(source.reader) ?? []
+            if namesMoment, folder.followed != nil {
+                identities = try await cluster.snapshots(in: folder, beside: lineages, source.reader)
+            } else {
+                identities = try await source.reader.stores.identities(of: folder.backups)
+            }
             own = try await OwnBackups(of: cluster, among: BackupIdentity.series(identities), lineages, source.reader)
             doubt = own == nil ? try await cluster.doubtWithoutMembers(identities, lineages, source) : nil
         } catch { throw StepFailure(error) }
@@ -79,12 +86,11 @@ struct FolderBackups {
     /// Refuses a moment that the history of a neighbour has.
     func expectOwn(_ moment: Moment) throws(StepFailure) {
         func flag(_ path: String) -> String { "--from \(CommandWords.quoted(CommandWords.path(path)))" }
-        guard let own, let found = own.foreign(moment, in: lineages) else { return }
+        guard let found = own?.foreign(moment, in: lineages) else { return }
         throw StepFailure(
             .refused, found.text,
             help: found.ownHistory.map { "this cluster's history has that point too; to use it, specify \(flag($0))" }
-                ?? "this cluster's newest backup is \(own.last.path). To use that point anyway, name that history: "
-                + flag(found.history))
+                ?? "to use that point anyway, name that history: \(flag(found.history))")
     }
 }
 

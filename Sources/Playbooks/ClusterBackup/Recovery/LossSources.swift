@@ -88,7 +88,8 @@ extension LostKeysSearch {
         guard let folder else {
             return [.state(.init(origin: .init(backup: from.name, isState: true), moment: moment))]
         }
-        let backups = try await FolderBackups(folder, from, for: try await connectedCluster())
+        let backups = try await FolderBackups(
+            folder, from, for: try await connectedCluster(), namesMoment: moment != nil)
         if let moment { return [.state(try await state(at: moment, in: backups))] }
         try backups.expectCurrent(since: since)
         backups.notice.map(display.warn)

@@ -30,6 +30,14 @@ package struct ConnectedCluster: Sendable {
     /// Whether a lineage is known to have another cluster ID.
     func isForeign(_ lineage: Lineage) -> Bool { lineage.cluster ?? id != id }
 
+    /// The snapshots in a folder that help to tell whose a moment of its lineages is. If no lineage has another ID,
+    /// none is read.
+    func snapshots(
+        in folder: BackupFolder, beside lineages: [Lineage], _ reader: BackupReader
+    ) async throws(BackupProblem) -> [BackupIdentity] {
+        lineages.contains(where: isForeign) ? try await reader.stores.identities(of: folder.backups) : []
+    }
+
     /// Opens the newest backup of this cluster in a folder. If it has none, it opens the newest of all.
     ///
     /// - Parameter newest: opens the newest backup of a part of the folder.

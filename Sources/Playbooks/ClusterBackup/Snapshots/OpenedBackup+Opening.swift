@@ -38,7 +38,8 @@ extension OpenedBackup {
         let search = try await MomentSearch(followed, source.reader)
         var (file, choice) = try await restore(try await search.find(moment), source, gaps: folder.gaps, display)
         if search.lineages.count > 1 || !folder.backups.isEmpty, let cluster = await preferring() {
-            let series = BackupIdentity.series(try await source.reader.stores.identities(of: folder.backups))
+            let snapshots = try await cluster.snapshots(in: folder, beside: search.lineages, source.reader)
+            let series = BackupIdentity.series(snapshots)
             let own = try await OwnBackups(of: cluster, among: series, search.lineages, source.reader)
             if let found = own?.foreign(moment, in: search.lineages) { choice.doubts.insert(found.doubt, at: 0) }
         }

@@ -37,10 +37,7 @@ struct OwnBackups {
         let history: String
         /// This cluster's history that has the moment too.
         let ownHistory: String?
-
-        var text: String {
-            "that point is in \(history), which is from another cluster, or from this cluster after a restore"
-        }
+        let text: String
 
         var doubt: Doubt { Doubt(text, candidates: ownHistory.map { [$0, history] } ?? []) }
     }
@@ -118,7 +115,11 @@ struct OwnBackups {
             }.last.map { "\($0.address)" }
         }
         guard let other = history(where: isNeighbour) else { return nil }
-        return ForeignMoment(history: other, ownHistory: history { $0.cluster == cluster.id })
+        let ours = history { $0.cluster == cluster.id }
+        return ForeignMoment(
+            history: other, ownHistory: ours,
+            text: "that point is in \(other), which is from another cluster, or from this cluster after a restore"
+                + (ours == nil ? ". This cluster's newest backup is \(last.path)" : ""))
     }
 
     /// Refuses to choose if the cluster's newest backup, which has this path and revision, is probably stale.

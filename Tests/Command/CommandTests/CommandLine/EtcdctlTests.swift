@@ -117,7 +117,7 @@ struct EtcdctlTests {
             "encryption", "continued_encryption", "plain_on_purpose", "first_id_again", "shared_directory",
             "stale_own_backup", "stale_own_history", "later_history", "neighbour_beside", "replaced_members",
             "two_clusters", "unlisted_members", "leases_hide_nothing", "late_losses", "reading", "built_in_backup",
-            "newest_age",
+            "newest_age", "denied_snapshot",
         ])
     func series(name: String) async throws { try await EtcdctlTrial.run(name) }
 

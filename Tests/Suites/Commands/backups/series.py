@@ -67,6 +67,7 @@ class Store(Web):
 
     def __init__(self, cluster):
         self.requests, self.is_write_only, self.slow_names = 0, False, set()
+        self.denied_names = set()
         super().__init__("127.0.0.1", port=0)
         store, plain = self, self.RequestHandlerClass
 
@@ -75,7 +76,7 @@ class Store(Web):
                 store.requests += 1
                 if self._name in store.slow_names:
                     time.sleep(3600)
-                if store.is_write_only:
+                if store.is_write_only or self._name in store.denied_names:
                     return self._respond(403, b"<Error><Code>AccessDenied</Code></Error>")
                 super().do_GET()
 

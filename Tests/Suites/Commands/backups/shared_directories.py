@@ -10,6 +10,7 @@ from types import SimpleNamespace
 
 from backups.series import (
     ENCRYPTED,
+    Store,
     files,
     night,
     restore_with_new_id,
@@ -207,7 +208,7 @@ def later_history():
         cluster.tool(*undelete, "--revision", "2", code=3, says=f"specify --from followed/{own}")
         cluster.tool(*undelete, "--revision", "6", code=3, says=f"name that history: --from followed/{newer}")
         restore = "do", "restore-keys", "prefix=/key", "--yes"
-        cluster.tool(*restore, "from=followed", f"at={moment}", code=3, says="which is from another cluster")
+        cluster.tool(*restore, "from=followed", f"at={moment}", code=3, says=f"newest backup is followed/{own}")
         cluster.tool(*restore, "from=followed", "revision=6", code=3, says=f"set from=followed/{newer} revision=6")
         cluster.tool(*restore, "from=followed", "revision=2", code=3, says=f"set from=followed/{own}")
         cluster.tool(*undelete, says="a newer backup is skipped")
@@ -248,6 +249,27 @@ def neighbour_beside():
         time.sleep(1)
         follow_briefly(cluster, cluster, "own", "mixed")
         cluster.tool(*undelete, "mixed", code=3, says=f"{files(cluster, 'mixed')[0].name} is ignored")
+
+
+def denied_snapshot():
+    """A revision of the cluster's own history is restored although a snapshot beside it cannot be read."""
+    with Cluster() as cluster, Store(cluster) as store:
+        folder = "s3://backups/shared/"
+        cluster.ctl("put", "/key", "own")
+        cluster.tool("snapshot", "save", folder)
+        store.denied_names = {name for name in store.objects if name.endswith(".db")}
+        assert store.denied_names
+        process, _ = cluster.follow(TOOL, "follow", "--to", folder, "--interval", "1s")
+        eventually("a snapshot is stored", lambda: any("/snapshots/0" in name for name in list(store.objects)))
+        process.terminate()
+        process.wait()
+        for words in (
+            ("undelete", "/key", "--from", folder, "--revision", "2"),
+            ("do", "restore-keys", "prefix=/key", f"from={folder}", "revision=2"),
+        ):
+            lose_key(cluster)
+            cluster.tool(*words, "--yes")
+            assert cluster.ctl("get", "/key") == b"/key\nown\n", words
 
 
 def replaced_members():
