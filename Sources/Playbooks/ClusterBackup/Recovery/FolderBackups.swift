@@ -15,7 +15,7 @@ struct FolderBackups {
     let own: OwnBackups?
     private let identities: [BackupIdentity]
 
-    /// - Parameter namesMoment: whether only one moment is wanted.
+    /// - Parameter namesMoment: whether the operator has passed `--at` or `--revision`.
     init(
         _ folder: BackupFolder, _ source: BackupSource, for cluster: ConnectedCluster, namesMoment: Bool
     ) async throws(StepFailure) {

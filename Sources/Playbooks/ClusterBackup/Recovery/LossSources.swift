@@ -127,8 +127,8 @@ extension LostKeysSearch {
     private func connectedCluster() async throws(StepFailure) -> ConnectedCluster {
         let live: ResponseHeader
         do throws(StepFailure) { live = try await header() } catch {
-            // A user who may read only some keys can still restore those of a named moment. An empty transaction needs
-            // no permission, but the member answers it without asking the leader.
+            // A user who may read only some keys can still restore them with --at or --revision. An empty transaction
+            // needs no permission. It is only the fallback, because its revision can be stale.
             guard error.kind == .denied else { throw error }
             live = try await cluster.evaluate(Txn(), over: []).header
         }

@@ -30,8 +30,8 @@ package struct ConnectedCluster: Sendable {
     /// Whether a lineage is known to have another cluster ID.
     func isForeign(_ lineage: Lineage) -> Bool { lineage.cluster ?? id != id }
 
-    /// The snapshots in a folder that help to tell whose a moment of its lineages is. If no lineage has another ID,
-    /// none is read.
+    /// The folder's snapshots, which show whether a lineage with another ID can be this cluster before a restore.
+    /// If there is no such lineage, they are not read.
     func snapshots(
         in folder: BackupFolder, beside lineages: [Lineage], _ reader: BackupReader
     ) async throws(BackupProblem) -> [BackupIdentity] {
