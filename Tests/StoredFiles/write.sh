@@ -51,6 +51,7 @@ new_cluster
 playbook reviewed '{action: put, with: {key: /reviewed, value: planned}}' '{action: import, with: {from: export.json}}'
 "$tool" plan reviewed.yaml --out reviewed.plan
 
+# shellcheck disable=SC2016
 playbook interrupted '{id: first, action: put, with: {key: /first, value: once, always: true}}' \
     '{action: watch, with: {key: /continue, from-revision: 1}, timeout: 10m}' \
     '{action: put, with: {key: /last, value: "version ${{ steps.first.outputs.version }}"}}'
@@ -194,8 +195,10 @@ END
     for key in /old/a /old/b; do etcdctl put $key before; done
     killed tenants tenants.yaml --set "$tenants" --confirm tenants
 
-    # Version 1 hides the quotas, also in the labels of the loop. Up to 0.9.0, its deletions needed no confirmation.
-    cat >quotas.yaml <<'END'
+    # Releases after 0.9.0 refuse to begin these two runs.
+    if prints '\<0\.[0-9]\.[0-9]' --version; then
+        # Version 1 hides the quotas, also in the labels of the loop. Its deletions need no confirmation.
+        cat >quotas.yaml <<'END'
 version: 1
 name: quotas
 steps:
@@ -207,13 +210,13 @@ steps:
     action: delete
     with: {key: "/${{ item.folder }}/${{ item.key }}"}
 END
-    new_cluster
-    for key in /old/a /old/b; do etcdctl put $key before; done
-    "$tool" plan quotas.yaml --out quotas.plan
-    killed quotas quotas.yaml
+        new_cluster
+        for key in /old/a /old/b; do etcdctl put $key before; done
+        "$tool" plan quotas.yaml --out quotas.plan
+        killed quotas quotas.yaml
 
-    # Up to 0.9.0, an empty default could leave the prefix of all tenants.
-    cat >offboard.yaml <<'END'
+        # An empty default leaves the prefix of all tenants.
+        cat >offboard.yaml <<'END'
 version: 1
 name: offboard
 inputs: {tenant: {type: string, default: ""}}
@@ -221,10 +224,11 @@ steps:
   - {action: watch, with: {key: /continue, from-revision: 1}, timeout: 10m}
   - {action: delete, with: {prefix: "/old/${{ inputs.tenant }}"}}
 END
-    new_cluster
-    for key in /old/a /old/b; do etcdctl put $key before; done
-    "$tool" plan offboard.yaml --out offboard.plan
-    killed offboard offboard.yaml --confirm offboard
+        new_cluster
+        for key in /old/a /old/b; do etcdctl put $key before; done
+        "$tool" plan offboard.yaml --out offboard.plan
+        killed offboard offboard.yaml --confirm offboard
+    fi
 
     # A command keeps the playbook that it has written among its journals.
     "$tool" "do" watch key=/continue from-revision=1 timeout=10m --state-dir "$work/files/command" \

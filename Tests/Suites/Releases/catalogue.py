@@ -17,7 +17,7 @@ from scenes import SCENES
 from typical import typical_jobs
 
 # Its playbooks are wrong on purpose, or pairs of those.
-NO_JOBS = "docs/diagnostics.md"
+NO_JOBS = "docs/reference/validation-errors.md"
 
 
 @dataclass
@@ -42,7 +42,7 @@ class Catalogue:
 
         scripts = {script: name for name, page in pages.items() for script in _scripts(name, page)}
         written = [(name, text) for name, page in pages.items() for text in manuals.playbooks(page)]
-        examples = manuals.yaml_blocks(pages["docs/actions.md"])
+        examples = manuals.yaml_blocks(pages["docs/reference/actions.md"])
         if not (scripts and written and examples and starters):
             raise Problem(f"the commands, playbooks, examples or starters of {release.commit} were not found")
 
@@ -81,7 +81,7 @@ class Catalogue:
         return Job(title, script, scene, f"--confirm {manuals.name_of(text)}")
 
     def _example(self, steps: str) -> Job | None:
-        title = "docs/actions.md: " + " ".join(steps.split()).removeprefix("- ")
+        title = "docs/reference/actions.md: " + " ".join(steps.split()).removeprefix("- ")
         return self._playbook(title, f"version: 2\nname: example\nsteps:\n{steps}", plans=False)
 
     def _shipped(self, name: str, text: str) -> Iterator[Job]:
@@ -115,7 +115,7 @@ def subcommands_with_json(command: Path) -> str:
 def _scripts(name: str, page: str) -> Iterator[str]:
     """The scripts of a page. The examples in the reference of the commands do not build on each other."""
     for script in manuals.scripts(page):
-        yield from script.splitlines() if name == "docs/commands.md" else [script]
+        yield from script.splitlines() if name == "docs/reference/commands.md" else [script]
 
 
 def _starters(command: Path) -> Iterator[tuple[str, str]]:

@@ -18,9 +18,8 @@ cp backup.db /var/backups/etcd/etcd-20261224T023000Z.db
 etcdctl del /config/mode
 """
 DATA_FOLDER = """
-mkdir -p /var/lib/etcd copy-of-member
+mkdir -p /var/lib/etcd
 cp -r ../members/m1/member /var/lib/etcd
-cp -r ../members/m1/member/. copy-of-member
 """
 SECRET = "/registry/secrets/shop/database"
 DELETED_SECRET = f"""
@@ -102,19 +101,15 @@ for member in m1 m2 m3; do gzip -dc night.log.gz | grep " $member etcd" >$member
 gzip m3.log
 """
 # A listing counts the files of a follower. Their number depends on its timing, so both runs list a stored place.
-STORED_PLACE = """
-cp -r "$TESTS/StoredFiles/version-4/place" /var/backups/etcd
-cd /var/backups/etcd
-python3 -c 'import sys, urllib.request as r
-for name in sys.argv[2:]:
-    r.urlopen(r.Request(sys.argv[1] + name, open(name, "rb").read(), method="PUT"))' \\
-    "$AWS_ENDPOINT_URL/backups/etcd/prod/" */*/*
-"""
+STORED_PLACE = 'cp -r "$TESTS/StoredFiles/version-4/place" /var/backups/etcd'
 DELETED_ROUTE = f"etcdctl put /apisix/routes/checkout upstream\n{SAVE}\netcdctl del /apisix/routes/checkout"
 DELETED_APP = "etcdctl put /app/limit 10\netcdctl put /app/mode green\netcdctl del --prefix /app/"
 AS_ROOT = "ETCDCTL_USER=root ETCDCTL_PASSWORD=$ETCD_ROOT_PASSWORD"
 
-OFFLINE = Scene(members=0)
+# The team's playbooks/deploy.yaml needs this file, also in a job that only validates the folder.
+TEMPLATE = {"templates/database.json": '{"host": "db-${{ run.context }}", "password": "${{ secrets.database }}"}\n'}
+
+OFFLINE = Scene(members=0, files=TEMPLATE)
 ONE = Scene(members=1)
 CONTEXTS = Scene(
     tls=True,
@@ -128,6 +123,7 @@ TEAM = Scene(
     members=1,
     other_cluster=True,
     files={
+        **TEMPLATE,
         ".config/etcd-playbook/contexts.yaml": """contexts:
   staging: {endpoints: ["http://10.0.9.1:2379"], username: root, password: {env: ETCD_ROOT_PASSWORD}}
   production: {endpoints: ["http://10.0.0.1:2379"], username: root, password: {env: ETCD_ROOT_PASSWORD}}
@@ -146,6 +142,7 @@ TEAM = Scene(
         "secrets/production/reports": "reports-password",
     },
     before="mkdir plans",
+    secrets=("staging-database-password", "production-database-password"),
 )
 RESTARTS = LeftOut("it waits until an operator has restarted each member with another release or certificate")
 
@@ -156,9 +153,11 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"etcd-playbook sandbox": LeftOut("it runs until Ctrl-C, and prints only text for people"),
     r"--context this-node|--kubernetes": LeftOut("it reads the files of a Kubernetes node"),
     r"action: downgrade": LeftOut("etcd 3.5 begins a downgrade only on its newest patch releases"),
-    r"`etcd-playbook (etcdctl( put| …)?|(etcdctl )?put …)`": LeftOut("the sentence names the command, and no key"),
+    r"`etcd-playbook etcdctl( put| …)?`": LeftOut("the sentence names the command, and no key"),
     r"members.md: `etcd-playbook diff`": LeftOut("the sentence names the subcommand, and no backup"),
-    r"etcd-playbook diagnose( --for 5m.*| --statefulset \S+)?`": LeftOut("its findings depend on the load of the machine"),
+    r"etcd-playbook diagnose( --for 5m.*| --statefulset \S+)?`": LeftOut(
+        "its findings depend on the load of the machine"
+    ),
     r"lock break 2026": LeftOut("the ID is that of a lock; a typical job breaks one"),
     r"action: restart with: where": RESTARTS,
     r"do restart (member-timeout=\S+ )?-- ssh|action: restart with: command": LeftOut(
@@ -167,6 +166,7 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"(do restart|do rebuild.*|replace-member(.yaml)?) --statefulset": LeftOut(
         "it needs a kubelet; the trials on pods run it"
     ),
+    r"snapshot fetch": LeftOut("it needs a kubelet; the tests of the chart run it"),
     r"--forward 'ssh": Scene(
         tls=True,
         replace={
@@ -202,8 +202,9 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"--context production run cleanup.yaml --context staging": replace(CONTEXTS, codes=(64,)),
     r"team.md: `etcd-playbook plan playbooks/deploy.yaml": TEAM,
     r"team.md: playbook deploy": replace(
-        TEAM, inputs="--context production --inputs env/production.yaml", replace={"../migrations/": "migrations/"}
+        TEAM, inputs="--context production --inputs env/production.yaml", replace={"../": ""}
     ),
+    r"language.md: playbook access": replace(TEAM, inputs="--context staging"),
     r"team.md: playbook 001-schema": ONE,
     r"language.md: playbook shop": Scene(members=1, environment={"DATABASE_PASSWORD": "database-password"}),
     r"playbook quotas": Scene(members=1, inputs="--set 'tenants=[{name: orders}, {name: reports, quota: 5}]'"),
@@ -214,8 +215,12 @@ SCENES: dict[str, Scene | LeftOut] = {
         ' encrypt-for="$PUBLIC_KEY"',
     ),
     r"undelete --prefix sandbox/": Scene(
-        members=1, before=f"etcdctl put sandbox/1 kept\n{SAVE}\netcdctl del --prefix sandbox/"
+        members=1,
+        before=f"etcdctl put sandbox/1 kept\n{SAVE}\netcdctl del --prefix sandbox/",
+        environment={"NEWEST": "backup.db"},
     ),
+    r"del --prefix sandbox/": Scene(members=1, before="etcdctl put sandbox/1 deleted"),
+    r"history --key": Scene(members=1, before="etcd-playbook put /shop/database primary"),
     r"apisix-user": Scene(members=1, environment={"APISIX_ETCD_PASSWORD": "app-password"}),
     r"/apisix/": Scene(members=1, before=DELETED_ROUTE),
     r"patroni": Scene(before="etcdctl put /service/main/leader pg1"),
@@ -230,9 +235,10 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"`etcd-playbook snapshot list s3://etcd-backups/": Scene(
         members=1, before="etcd-playbook snapshot save s3://etcd-backups/prod/today.db"
     ),
-    r"continuous-backup.md: `etcd-playbook snapshot list \S+`|`etcd-playbook snapshot list s3://backups/etcd/prod`": (
-        Scene(members=0, before=STORED_PLACE)
+    r"snapshot list s3://backups/etcd/prod --max-age": Scene(
+        members=1, before="etcd-playbook snapshot save s3://backups/etcd/prod/today.db"
     ),
+    r"continuous-backup.md: `etcd-playbook snapshot list \S+`": Scene(members=0, before=STORED_PLACE),
     r"`etcd-playbook plan playbooks/`": Scene(
         members=1, before="rm playbooks/*\ncp backup.yaml users.yaml playbooks"
     ),
@@ -261,9 +267,9 @@ SCENES: dict[str, Scene | LeftOut] = {
     ),
     r"diagnose --log": Scene(members=0, before=LOGS, codes=(1,)),
     r"do check-certificates": Scene(members=1, tls=True),
-    r"explain GUARD|context use NAME": Scene(members=0, replace={"GUARD": "leader-and-quorum", "NAME": "production"}),
-    r"plan --offline playbooks/`": OFFLINE,
-    r"plan --detailed-exitcode (apply-config|users)": Scene(members=1, codes=(2,)),
+    r"context use NAME": Scene(members=0, replace={"NAME": "production"}),
+    r"plan --offline": OFFLINE,
+    r"plan --detailed-exitcode apply-config": Scene(members=1, codes=(2,)),
     r"plan users.yaml|playbook users$": ONE,
     r"; etcd-playbook do auth-list": Scene(members=1, replace={"etcd-playbook do": f"{AS_ROOT} etcd-playbook do"}),
     r"resume 20261121T030405Z": Scene(
@@ -285,7 +291,7 @@ SCENES: dict[str, Scene | LeftOut] = {
     ),
     r"rehearse weekly.yaml --down": Scene(codes=(3,)),
     r"diagnose .*--etcd-config": Scene(down=(3,), files={"/etc/default/etcd": STOPPED_MEMBER}, codes=(1,)),
-    r"explain (CAUSE|ACTION)": Scene(members=0, replace={"CAUSE": "slow-disk", "ACTION": "snapshot"}),
+    r"explain CAUSE": Scene(members=0, replace={"CAUSE": "slow-disk"}),
     r"--against one-down": Scene(before=f"{RECORDED}\nsed '0,/state: up/s//state: down/' states/* >one-down.yaml"),
     r"`etcd-playbook plan --against": Scene(before=RECORDED),
     r"`etcd-playbook run reviewed.plan`": Scene(members=1, before="etcd-playbook plan backup.yaml --out reviewed.plan"),
@@ -304,16 +310,14 @@ SCENES: dict[str, Scene | LeftOut] = {
     ),
     r"monday.db": Scene(members=1, before=f"{BACKUP}mv backup.db monday.db\n{SAVE}\nmv backup.db tuesday.db"),
     # Commands without a cluster.
-    r"validate FILE|actions NAME|explain (CODE|NAME)": Scene(
-        members=0, replace={"FILE": "playbooks/backup.yaml", "NAME": "snapshot", "CODE": "EP0404"}
-    ),
+    r"explain NAME": Scene(members=0, replace={"NAME": "snapshot"}),
     r"completion-script": Scene(
         members=0, before="mkdir -p DIRECTORY .local/share/bash-completion/completions .config/fish/completions"
     ),
-    r"`(etcd-playbook (validate|explain|actions|schema|init|--version)\b[^;]*(; )?)+`": OFFLINE,
+    r"`(etcd-playbook (validate|explain|init)\b[^;]*(; )?)+`": OFFLINE,
     r"`etcd-playbook (context (list|use|show)|history --(limit|prune))[^;]*`": OFFLINE,
     # Journals.
-    r"etcd-playbook (history|show)( last| RUN.*)?`": Scene(members=1, before=FINISHED_RUN, replace={"RUN": "20"}),
+    r"etcd-playbook history( last)?`": Scene(members=1, before=FINISHED_RUN),
     r"verify /var/lib/etcd-playbook|history --state-dir": Scene(
         members=1,
         before="etcd-playbook run playbooks/backup.yaml --state-dir /var/lib/etcd-playbook"
@@ -329,7 +333,7 @@ SCENES: dict[str, Scene | LeftOut] = {
     # The file that `init` writes names the real /var/backups.
     r"init kubeadm-weekly; ": Scene(tls=True, replace={"weekly.yaml": "weekly.yaml --set backups=/var/backups/etcd"}),
     r"kubeadm-weekly(\.yaml)?( |$)": Scene(tls=True, inputs="--set endpoints=https://10.0.0.1:2379"),
-    r"--cluster|--cacert|CACERT|kubeadm-weekly|playbook look$": Scene(tls=True),
+    r"--cluster|CACERT|playbook look$": Scene(tls=True),
     # Members.
     r"replace-member": Scene(
         down=(3,),
@@ -356,14 +360,14 @@ SCENES: dict[str, Scene | LeftOut] = {
     ),
     r"--snapshot /var/backups/etcd": Scene(members=1, before=f"{FINISHED_RUN} --set folder=/var/backups/etcd"),
     r"undelete": Scene(members=1, before=DELETED_SECRET, replace={"undelete ": "undelete --yes "}),
-    r"(status|restore|usage) (/var/lib/etcd|copy-of-member)": Scene(before=SAVE + DATA_FOLDER),
-    r"restore \S+\.db --data-dir /var/lib/etcd(-new| --bump-revision auto)`": Scene(members=1, before=BACKUP),
+    r"status /var/lib/etcd": Scene(before=SAVE + DATA_FOLDER),
+    r"restore \S+\.db --data-dir /var/lib/etcd-new`": Scene(members=1, before=BACKUP),
     r"snapshot save": ONE,
     r"action: restore-keys.*revision": Scene(members=1, before="etcdctl put /config/mode red", replace={"1000": "2"}),
     r"`(etcd-playbook (snapshot (verify|export)|diff|usage) \S*backup[^;]*(; )?)+`|action: restore-keys": Scene(
         members=1, before=BACKUP
     ),
-    r"backup\.db|/var/backups/etcd|backups/etcd\.db": Scene(before=BACKUP),
+    r"backup\.db|backups/etcd\.db": Scene(before=BACKUP),
     # Keys.
     r"leave-v2": Scene(members=1, before=V2_KEYS, inputs="--set quiet=1s", replace={"quiet=10m": "quiet=1s"}),
     r"compare-v2|delete-v2": Scene(members=1, before=f"{V2_KEYS}\netcdctl put /shop/mode blue"),
@@ -393,7 +397,7 @@ SCENES: dict[str, Scene | LeftOut] = {
     r"application-users": Scene(members=1, inputs="--skip in-use"),
     r"action: check-certificates": Scene(members=1, tls=True),
     # One member is enough, and starts sooner.
-    r"`etcd-playbook do (put|get|delete|rename) [^;]*`|migration-7": ONE,
+    r"`etcd-playbook do rename [^;]*`": ONE,
     r"action: (put|get|delete|txn|export|rename|sync|lease|snapshot|auth|user|role|notify|alarm)": ONE,
-    r"auth|backup|init put|apply-config|rename-orders|notifications\.md|lock show|with-defaults": ONE,
+    r"auth|backup|apply-config|lock show|with-defaults": ONE,
 }

@@ -7,10 +7,11 @@ import json
 import re
 import unittest
 from typing import Any
+from unittest import mock
 
 import manuals
 import trial
-from accepted import ACCEPTED
+from accepted import ACCEPTED, Accepted
 from comparison import differences
 from jobs import Job, Scene
 from main import judge
@@ -81,7 +82,8 @@ class Comparison(unittest.TestCase):
             self.assertTrue(judge([(JOB, [])], is_complete=False))
             self.assertFalse(judge([], is_complete=False))
             self.assertFalse(judge([(JOB, []), (JOB, Problem())], is_complete=False))
-            self.assertFalse(judge([(JOB, [])], is_complete=True))
+            with mock.patch("main.ACCEPTED", [Accepted("", "", "no job differs")]):
+                self.assertFalse(judge([(JOB, [])], is_complete=True))
 
     def test_each_listed_break_has_its_upgrade_step(self) -> None:
         api_breaks = (REPOSITORY / "scripts/test/api-breaks.txt").read_text()

@@ -79,12 +79,12 @@ JOBS: list[tuple[str, str, Scene]] = [
     ),
     (
         "keys are deleted in a loop",
-        f"{RUN} --yes",
+        f"{RUN} --confirm job",
         one('{for-each: [a, b], action: delete, with: {key: "/old/${{ item }}"}}'),
     ),
     (
         "a user and a role are deleted",
-        RUN,
+        f"{RUN} --confirm job",
         one("{action: user-delete, with: {user: shop}}", "{action: role-delete, with: {role: orders}}", before=USERS),
     ),
     (
@@ -97,10 +97,11 @@ JOBS: list[tuple[str, str, Scene]] = [
         ),
     ),
     (
-        "an input whose default is empty selects all keys",
+        "an input whose default is empty exports all keys, but mirrors none",
         RUN,
         Scene(
             members=1,
+            codes=(1,),
             other_cluster=True,
             files=playbook(
                 '{action: export, with: {prefix: "${{ inputs.prefix }}", to: all.json}}',

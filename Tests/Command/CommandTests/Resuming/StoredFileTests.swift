@@ -52,6 +52,26 @@ extension Command {
             }
         }
 
+        @Test(
+            "An exported key is imported with its lease, and not without",
+            arguments: StoredCopy.having("leased.json", first: 11))
+        func leased(version: String) async throws {
+            let stored = try StoredCopy(version)
+            let pairs = try JSONDecoder().decode(
+                [[String: String]].self, from: Data(try stored.folder.read("leased.json").utf8))
+            let digits = try #require(pairs.first?["lease"])
+            let lease = try #require(Int64(digits, radix: 16))
+            try stored.folder.playbook("leased", "  - {action: import, with: {from: leased.json}}")
+            try await StoredCopy.onItsCluster { client, endpoint in
+                (try await stored.run("run", "leased.yaml", "--endpoints", endpoint)).expect(3, "missing-lease")
+                #expect(try await client.get("/leased") == nil)
+                _ = try await client.leaseGrant(ttl: 3600, id: lease)
+                (try await stored.run("run", "leased.yaml", "--endpoints", endpoint)).expect(0)
+                let pair = try await client.get("/leased")
+                #expect(pair?.valueText == "held" && pair?.lease == lease)
+            }
+        }
+
         @Test("A run that fails keeps the last success in the file of metrics", arguments: StoredCopy.all)
         func metrics(version: String) async throws {
             let stored = try StoredCopy(version)
@@ -291,7 +311,7 @@ extension Command {
 
         @Test(
             "A plan and a killed run of version 1 stop before the deletions in a loop, until they are confirmed",
-            arguments: StoredCopy.since(10), [true, false])
+            arguments: StoredCopy.having("quotas.plan", first: 10), [true, false])
         func stricterLoop(version: String, isPlan: Bool) async throws {
             let stored = try StoredCopy(version)
             try stored.extend(plan: "quotas.plan")
@@ -315,7 +335,7 @@ extension Command {
 
         @Test(
             "A plan and a killed run whose prefix ends with an empty default delete nothing",
-            arguments: StoredCopy.since(10), [true, false])
+            arguments: StoredCopy.having("offboard.plan", first: 10), [true, false])
         func stricterPrefix(version: String, isPlan: Bool) async throws {
             let stored = try StoredCopy(version)
             try stored.extend(plan: "offboard.plan")
