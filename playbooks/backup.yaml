@@ -45,6 +45,10 @@ inputs:
     of: string
     default: []
     description: The age public keys, such as age1…, that can decrypt the snapshots; none for snapshots that are not encrypted.
+  even_if_plain:
+    type: boolean
+    default: false
+    description: Without encrypt_for, save a snapshot although the directory has encrypted backups, or a variable has a key.
   notify:
     type: string
     default: ""
@@ -80,6 +84,7 @@ steps:
       detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
       compress: ${{ inputs.compress }}
       encrypt-for: ${{ inputs.encrypt_for }}
+      even-if-plain: ${{ inputs.even_if_plain }}
     timeout: 10m
 
   - id: second_snapshot
@@ -96,4 +101,5 @@ steps:
       detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
       compress: ${{ inputs.compress }}
       encrypt-for: ${{ inputs.encrypt_for }}
+      even-if-plain: ${{ inputs.even_if_plain }}
     timeout: 10m

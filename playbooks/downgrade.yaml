@@ -25,6 +25,10 @@ inputs:
     of: string
     default: []
     description: The age public keys, such as age1…, that can decrypt the snapshot; none by default.
+  even_if_plain:
+    type: boolean
+    default: false
+    description: Without encrypt_for, save a snapshot although the directory has encrypted backups, or a variable has a key.
   rest:
     type: duration
     default: 0s
@@ -53,6 +57,7 @@ steps:
     with:
       to: ${{ inputs.backups }}/before-downgrade-${{ run.stamp }}.db
       encrypt-for: ${{ inputs.encrypt_for }}
+      even-if-plain: ${{ inputs.even_if_plain }}
     timeout: 30m
 
   - id: prepare

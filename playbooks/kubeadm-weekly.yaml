@@ -34,6 +34,10 @@ inputs:
     of: string
     default: []
     description: The age public keys, such as age1…, that can decrypt the snapshots; none by default.
+  even_if_plain:
+    type: boolean
+    default: false
+    description: Without encrypt_for, save a snapshot although the directory has encrypted backups, or a variable has a key.
   keep:
     type: integer
     default: 8
@@ -117,6 +121,7 @@ steps:
       keep: ${{ inputs.keep }}
       detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
       encrypt-for: ${{ inputs.encrypt_for }}
+      even-if-plain: ${{ inputs.even_if_plain }}
     timeout: 10m
 
   # kubeadm certs renew all renews them; restart the pods of the control plane afterwards.

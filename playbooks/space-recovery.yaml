@@ -31,6 +31,10 @@ inputs:
     of: string
     default: []
     description: The age public keys, such as age1…, that can decrypt the snapshot; none by default.
+  even_if_plain:
+    type: boolean
+    default: false
+    description: Without encrypt_for, save a snapshot although the directory has encrypted backups, or a variable has a key.
 
 steps:
   - id: backup
@@ -39,6 +43,7 @@ steps:
     with:
       to: ${{ inputs.backup }}/space-recovery-${{ run.stamp }}.db
       encrypt-for: ${{ inputs.encrypt_for }}
+      even-if-plain: ${{ inputs.even_if_plain }}
     timeout: 10m
 
   - id: compact

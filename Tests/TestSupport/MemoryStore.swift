@@ -66,7 +66,7 @@ package final class MemoryStore: BackupStore {
         return state.withLock { work(&$0) }
     }
 
-    package func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) throws(BackupProblem)
+    package func list(_ prefix: String, withFolders: Bool) throws(BackupProblem)
         -> Listing
     {
         try expectReadable()

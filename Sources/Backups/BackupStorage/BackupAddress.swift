@@ -1,3 +1,4 @@
+import PlaybookRecord
 import SystemTools
 
 /// Where a backup is.
@@ -66,6 +67,15 @@ package enum BackupAddress: Sendable, Hashable, CustomStringConvertible {
     package func appending(_ part: String) -> BackupAddress {
         naming(name.isEmpty || name.hasSuffix("/") ? name + part : "\(name)/\(part)")
     }
+
+    /// The folder that the file is in, with its last slash; the name is empty for the current or the top folder.
+    package var folder: BackupAddress { naming(RcloneStore.parts(name).folder) }
+
+    /// The name of the file in that folder.
+    package var lastName: String { String(RcloneStore.parts(name).name) }
+
+    /// The address as an operand of a command.
+    package var operand: String { self == .file("") ? "." : CommandWords.path("\(withoutSlash)") }
 
     /// The same address without slashes at its end.
     package var withoutSlash: BackupAddress {

@@ -1,4 +1,4 @@
-package import EtcdSnapshot
+import EtcdSnapshot
 import PlaybookRecord
 import SystemTools
 
@@ -12,6 +12,8 @@ package struct BackupFolder: Sendable {
     package var gaps: [String] = []
     /// Files that may be backups, and that are used only if they are named.
     package var aside: [Aside] = []
+    /// The hidden files that say which of its clusters are one.
+    var adoptions: [BackupAddress] = []
 
     package struct Aside: Sendable {
         package var address: BackupAddress
@@ -19,9 +21,6 @@ package struct BackupFolder: Sendable {
         package var reason: String
     }
 }
-
-/// What a backup says about itself, and what its store knows of the file.
-typealias NotedBackup = (identity: BackupIdentity, facts: StoredFacts?)
 
 extension BackupStores {
     /// Says what an address is, for every command and action. A slash at its end makes no difference.
@@ -86,6 +85,7 @@ extension BackupStores {
         var others: [BackupAddress] = []
         for file in listing.files.map({ address.naming($0.name) }) where folder.followed?.contains(file) != true {
             let name = file.name.dropFirst(start)
+            if Adoption.isName(file.lastName) { folder.adoptions.append(file) }
             guard Self.mayBeBackup(name) else { continue }
             // In a folder of this host, only followers have folders of their own.
             if path(of: file) == nil || !name.contains("/") {
@@ -143,81 +143,8 @@ extension BackupStores {
         }
     }
 
-    /// When files were written, as their names and dates tell, in milliseconds since 1970.
-    package func times(of files: [BackupAddress]) async throws(BackupProblem) -> [Int64] {
-        try await each(files) { file async throws(BackupProblem) in
-            Self.identity(of: file, try await self.of(file).size(of: file.name), nil).taken
-        }
-    }
-
-    /// What these backups are; their paths are their addresses. A file that cannot be read, and an object that this tool did
-    /// not write, has no members, and is as old as its name or date says.
-    package func identities(of backups: [BackupAddress]) async throws(BackupProblem) -> [BackupIdentity] {
-        try await each(backups) { backup async throws(BackupProblem) in try await self.identity(of: backup) }
-    }
-
-    /// The same with the facts of each file, and without decompressing one that has notes. Its revision is then the one
-    /// that it contains at least.
-    ///
-    /// - Parameter files: from a listing, with their names below the folder.
-    func notedBackups(_ files: [StoredFile], in folder: BackupAddress) async throws(BackupProblem) -> [NotedBackup] {
-        let backups = files.map { folder.naming(folder.name + $0.name) }
-        if let store = of(folder) as? any BatchStore, !files.isEmpty,
-            let all = try await store.facts(of: files, in: folder.name)
-        {
-            return zip(backups, all).map { (Self.identity(of: $0, $1, BackupNotes($1.metadata)), $1) }
-        }
-        return try await each(backups) { backup async throws(BackupProblem) in
-            let facts = try await self.facts(of: backup)
-            guard let path = self.path(of: backup) else {
-                return (Self.identity(of: backup, facts, BackupNotes(facts?.metadata ?? [:])), facts)
-            }
-            guard let notes = await FileThread.shared.run({ BackupNotes(endOf: path) }) else {
-                return (try await self.identity(of: backup), facts)
-            }
-            return (Self.identity(of: backup, facts, notes), facts)
-        }
-    }
-
-    /// What one backup is.
-    package func identity(of backup: BackupAddress) async throws(BackupProblem) -> BackupIdentity {
-        let path = path(of: backup)
-        if let path, var plain = await FileThread.shared.run({ try? BackupIdentity(path: path) }) {
-            plain.complete(
-                with: await FileThread.shared.run { BackupNotes(attachedTo: path) ?? BackupNotes(endOf: path) })
-            return plain
-        }
-        let facts = try await facts(of: backup)
-        let notes = path == nil ? BackupNotes(facts?.metadata ?? [:]) : await notesInHeader(of: backup)
-        return Self.identity(of: backup, facts, notes)
-    }
-
-    /// What the header of an encrypted backup says about it; nil for every other file.
-    package func notesInHeader(of backup: BackupAddress) async -> BackupNotes? {
-        await ageHeader(of: backup).flatMap { BackupNotes(words: $0.notes) }
-    }
-
-    private static func identity(of backup: BackupAddress, _ facts: StoredFacts?, _ notes: BackupNotes?)
-        -> BackupIdentity
-    {
-        let now = Timestamp.now()
-        var identity = BackupIdentity(
-            path: "\(backup)", members: notes?.members ?? [], revision: notes?.revision ?? 0,
-            name: String(backup.name.split(separator: "/").last ?? ""), modified: (facts?.modified ?? now).milliseconds,
-            now: now.milliseconds)
-        identity.marks = notes?.marks ?? []
-        identity.complete(with: notes)
-        return identity
-    }
-
-    /// The header of an encrypted file; nil for every other file.
-    func ageHeader(of file: BackupAddress) async -> AgeHeader? {
-        guard let start = try? await of(file).start(of: file.name, count: 64 << 10) else { return nil }
-        return AgeHeader(ofFile: start)
-    }
-
     /// Looks at some files at a time: each object needs a request of its own.
-    private func each<Value: Sendable>(
+    func each<Value: Sendable>(
         _ files: [BackupAddress], _ look: @escaping @Sendable (BackupAddress) async throws(BackupProblem) -> Value
     ) async throws(BackupProblem) -> [Value] {
         var found: [Value] = []

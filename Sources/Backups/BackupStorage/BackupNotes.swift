@@ -1,46 +1,48 @@
 import Digests
 package import EtcdSnapshot
+package import PlaybookRecord
 import SystemTools
 
 /// What a backup says about itself where its content cannot be read: in the header of an encrypted file, in the
 /// metadata of an object, and at the end of a compressed file.
 package struct BackupNotes: Sendable, Equatable {
-    /// The ids of the cluster's members.
-    package var members: Set<UInt64>
+    package var owner: BackupOwner
     /// The revision that the backup contains at least.
     package var revision: Int64
-    /// See `BackupIdentity.marks`.
-    package var marks: Set<UInt64>
     /// How many keys without a lease the cluster had just before the snapshot; nil if they were not counted.
     package var permanentKeys: Int64?
     /// See `BackupIdentity.requested`.
     package var requested: Int64?
+    /// The stamp of each other cluster's newest file in the series, so that the next run need not read every file to
+    /// find these clusters. Nil if the run has not looked for them.
+    package var otherClusters: [Timestamp]?
 
-    package init(members: Set<UInt64>, revision: Int64, marks: Set<UInt64> = [], permanentKeys: Int64? = nil) {
-        self.permanentKeys = permanentKeys
-        self.marks = marks
-        self.members = members
+    package init(_ owner: BackupOwner, revision: Int64, permanentKeys: Int64? = nil) {
+        self.owner = owner
         self.revision = revision
+        self.permanentKeys = permanentKeys
     }
 
     /// Nil if they are not from ``fields``.
     init?(_ fields: [String: String]) {
-        let members = fields["etcd-members"]?.split(separator: ",").map { UInt64($0, radix: 16) } ?? []
-        guard !members.isEmpty, !members.contains(nil), let revision = fields["etcd-revision"].flatMap({ Int64($0) })
+        guard let owner = BackupOwner(fields: fields), let revision = fields["etcd-revision"].flatMap({ Int64($0) })
         else { return nil }
         self.init(
-            members: Set(members.compactMap(\.self)), revision: revision,
-            marks: Set(fields["etcd-marks"]?.split(separator: ",").compactMap { UInt64($0, radix: 16) } ?? []),
+            owner, revision: revision,
             permanentKeys: fields["etcd-permanent-keys"].flatMap { Int64($0) }.flatMap { $0 < 0 ? nil : $0 })
         requested = fields["etcd-requested"].flatMap { Int64($0) }.flatMap { $0 < 0 ? nil : $0 }
+        otherClusters = fields["etcd-others"]?.split(separator: ",").compactMap { Timestamp(stamp: $0) }
     }
 
     var fields: [String: String] {
-        let lists = ["etcd-members": members, "etcd-marks": marks].filter { !$0.value.isEmpty }
-        var fields = lists.mapValues { $0.sorted().map { String($0, radix: 16) }.joined(separator: ",") }
+        var fields = owner.fields
         fields["etcd-revision"] = "\(revision)"
         fields["etcd-permanent-keys"] = permanentKeys.map { "\($0)" }
         fields["etcd-requested"] = requested.map { "\($0)" }
+        // An object has 2 KB for its metadata, and some stores drop an empty value.
+        if let otherClusters, otherClusters.count <= 50 {
+            fields["etcd-others"] = otherClusters.isEmpty ? "none" : otherClusters.map(\.stamp).joined(separator: ",")
+        }
         return fields
     }
 
@@ -59,8 +61,8 @@ package struct BackupNotes: Sendable, Equatable {
 /// of all bytes before them, so that a corrupt file has no notes, and does not take the place of a good backup.
 extension BackupNotes {
     private static let magic: [UInt8] = [0x5E, 0x2A, 0x4D, 0x18]
-    /// Version 2 has added `permanentKeys` and `requested`.
-    private static let version = 2
+    /// Version 2 has added `permanentKeys` and `requested`, and version 3 the cluster ID, the context and `otherClusters`.
+    private static let version = 3
 
     private static func heading(_ sum: CRC32C, version: Int = version) -> String {
         "etcd-playbook-notes=\(version) crc32c=\(sum.value) "
@@ -73,8 +75,8 @@ extension BackupNotes {
 
     /// Nil if the file does not end with such a frame; blocks.
     init?(endOf path: String) {
-        let offset = max((FileFacts(path)?.bytes ?? 0) - 1024, 0)
-        guard let file = try? OpenFile(path), let end = try? file.read(from: Int(offset), count: 1024), end.last == 10,
+        let offset = max((FileFacts(path)?.bytes ?? 0) - 4096, 0)
+        guard let file = try? OpenFile(path), let end = try? file.read(from: Int(offset), count: 4096), end.last == 10,
             let start = end.indices.last(where: { end[$0...].starts(with: Self.magic) })
         else { return nil }
         let text = String(decoding: end.dropFirst(start + 8).dropLast(), as: UTF8.self)
@@ -95,30 +97,55 @@ extension BackupNotes {
 
     /// This call blocks.
     func attach(to path: String) {
-        if let heading = Self.heading(of: path) {
-            Self.attribute.write(heading + words.joined(separator: " "), to: path)
-        }
+        guard let end = Self.end(of: path) else { return }
+        Self.attribute.write("etcd-playbook-notes=\(Self.version) end=\(end) " + words.joined(separator: " "), to: path)
     }
 
     /// Nil if the file has no such attribute; blocks.
     init?(attachedTo path: String) {
-        guard let text = Self.attribute.read(from: path), let heading = Self.heading(of: path), text.hasPrefix(heading)
+        guard let text = Self.attribute.read(from: path), let end = Self.end(of: path),
+            (2...Self.version).contains(where: { text.hasPrefix("etcd-playbook-notes=\($0) end=\(end) ") })
         else { return nil }
         self.init(words: text.split(separator: " ").map(String.init))
     }
 
     /// An attribute stays when its file is overwritten, so it names the file's last bytes, which are a checksum.
-    private static func heading(of path: String) -> String? {
+    private static func end(of path: String) -> String? {
         guard let size = FileFacts(path)?.bytes, size >= 8,
             let end = try? OpenFile(path).read(from: Int(size) - 8, count: 8)
         else { return nil }
-        return "etcd-playbook-notes=2 end=\(end.hexadecimal) "
+        return end.hexadecimal
+    }
+}
+
+extension BackupOwner {
+    /// Nil if they are not from ``fields``.
+    init?(fields: [String: String]) {
+        func numbers(_ name: String) -> [UInt64?] {
+            fields[name]?.split(separator: ",").map { UInt64($0, radix: 16) } ?? []
+        }
+        let members = numbers("etcd-members")
+        self.init(
+            cluster: fields["etcd-cluster"].flatMap { UInt64($0, radix: 16) }, members: Set(members.compactMap(\.self)),
+            marks: Set(numbers("etcd-marks").compactMap(\.self)), context: fields["etcd-context"])
+        guard isKnown, !members.contains(nil) else { return nil }
+    }
+
+    /// As notes, adoptions and the records of retention store it.
+    var fields: [String: String] {
+        let lists = ["etcd-members": members, "etcd-marks": marks].filter { !$0.value.isEmpty }
+        var fields = lists.mapValues { $0.sorted().map { String($0, radix: 16) }.joined(separator: ",") }
+        fields["etcd-cluster"] = cluster.map { String($0, radix: 16) }
+        fields["etcd-context"] = context
+        return fields
     }
 }
 
 extension BackupIdentity {
     /// Adds what only the notes of a backup know.
-    package mutating func complete(with notes: BackupNotes?) {
+    mutating func complete(with notes: BackupNotes?) {
+        owner.cluster = notes?.owner.cluster
+        owner.context = notes?.owner.context
         permanentKeys = notes?.permanentKeys
         requested = notes?.requested
     }

@@ -34,7 +34,7 @@ package struct BackupReader: Sendable {
     package func fetch(
         _ address: BackupAddress, _ progress: SnapshotProgress? = nil
     ) async throws(BackupProblem) -> LocalBackup {
-        if let path = stores.path(of: address), await !isEncrypted(address) {
+        if let path = stores.path(of: address), await !stores.isEncrypted(address) {
             return LocalBackup(path: path)
         }
         let copy: UnnamedFile
@@ -116,10 +116,6 @@ package struct BackupReader: Sendable {
             }
             try await take(segment, Task.isCancelled ? .failure(stopped) : result)
         }
-    }
-
-    private func isEncrypted(_ address: BackupAddress) async -> Bool {
-        (try? await stores.of(address).start(of: address.name, count: 4096)).map(AgeDecryption.recognizes) ?? false
     }
 
     /// Calls `take` with the decrypted pieces of a file. Returns its date, and whether it is encrypted.

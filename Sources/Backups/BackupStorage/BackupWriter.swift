@@ -6,8 +6,11 @@ package struct BackupEncoding: Sendable {
     package var compresses: Bool
     /// Those who can read them; if there are none, they are not encrypted.
     package var recipients: [AgeRecipient]
-    /// Whether a compressed file ends with its notes, so that retention need not decompress it.
-    package var appendsNotes = false
+    /// What the header of an encrypted file without notes says. It shows that this tool has encrypted the file.
+    package var label: String?
+    /// Whether the series is known to have only plain files. The metadata then says so, which spares the next run a
+    /// request for each of them.
+    package var continuesPlainSeries = false
 
     package init(compresses: Bool = false, recipients: [AgeRecipient] = []) {
         self.compresses = compresses
@@ -42,10 +45,13 @@ package actor BackupWriter {
         _ notes: BackupNotes?, spools: Bool
     ) async throws(BackupProblem) {
         backlog = spools ? Backlog() : nil
-        lastNotes = encoding.appendsNotes && encoding.compresses && encoding.recipients.isEmpty ? notes : nil
+        // A local file has no metadata, and should not have to be decompressed to say what it is.
+        let isLocal = store.path(of: address.name) != nil
+        lastNotes = isLocal && encoding.compresses && encoding.recipients.isEmpty ? notes : nil
         compression = encoding.compresses ? ZstdCompression() : nil
         if !encoding.recipients.isEmpty {
-            encryption = AgeEncryption(for: encoding.recipients, notes: notes?.words ?? [])
+            let words = notes?.words ?? [encoding.label].compactMap(\.self)
+            encryption = AgeEncryption(for: encoding.recipients, notes: words)
             guard encryption != nil else {
                 throw BackupProblem(
                     .configuration,
@@ -53,7 +59,9 @@ package actor BackupWriter {
                     advice: "check that openssl.cnf activates the default provider")
             }
         }
-        file = try await store.create(address.name, replacing: replacing, metadata: notes?.fields ?? [:])
+        var metadata = notes?.fields ?? [:]
+        if encoding.continuesPlainSeries { metadata[StoredFacts.plainSeriesField] = "1" }
+        file = try await store.create(address.name, replacing: replacing, metadata: metadata)
     }
 
     /// Adds bytes.

@@ -65,11 +65,14 @@ package final class Bucket: Sendable {
     }
 
     /// All objects whose name begins with `prefix`, in the order of their names.
-    package func list(_ prefix: String) async throws(StoreError) -> [Entry] {
+    ///
+    /// - Parameter isRecursive: false to leave out those that have a slash after the prefix.
+    package func list(_ prefix: String, isRecursive: Bool = true) async throws(StoreError) -> [Entry] {
         var listing = ObjectListing(of: "\(settings.name)/\(prefix)")
         var next: String?
         repeat {
             var query = [("list-type", "2"), ("prefix", prefix), ("encoding-type", "url")]
+            if !isRecursive { query.append(("delimiter", "/")) }
             if let next { query.append(("continuation-token", next)) }
             // A store with only the first version of this call knows the marker.
             if let last = listing.continuesAfter { query += [("start-after", last), ("marker", last)] }

@@ -8,6 +8,8 @@ import PlaybookReports
 protocol Subcommand: ParsableCommand, Sendable {
     /// How many of its first operands are paths.
     static var pathOperands: Int { get }
+    /// Whether it gives a playbook the inputs of `ETCD_PLAYBOOK_INPUT_…`.
+    static var readsInputVariables: Bool { get }
     var output: OutputChoice { get }
 
     /// Throws the exit code unless it is 0.
@@ -16,6 +18,7 @@ protocol Subcommand: ParsableCommand, Sendable {
 
 extension Subcommand {
     static var pathOperands: Int { 0 }
+    static var readsInputVariables: Bool { false }
     var output: OutputChoice { OutputChoice() }
 }
 

@@ -31,7 +31,8 @@ package struct Remedy: Sendable, Hashable, Codable {
     /// The same for a reader who lacks the operator's connection flags. Without a context, a pasted command could change
     /// another cluster, so it is only named.
     package var detachedSentence: String {
-        guard let command, words == command, !command.starts(with: ["snapshot", "fetch"]),
+        guard let command, words == command,
+            !["fetch", "list", "adopt"].contains(where: { command.starts(with: ["snapshot", $0]) }),
             !command.prefix(1).allSatisfy(Self.harmless.contains)
         else {
             return sentence
@@ -52,7 +53,8 @@ package struct Remedy: Sendable, Hashable, Codable {
 
     /// Whether a command takes connection flags.
     package static func contactsCluster(_ command: [String]) -> Bool {
-        command.first != "explain" && !["restore", "fetch"].contains { command.starts(with: ["snapshot", $0]) }
+        command.first != "explain"
+            && !["restore", "fetch", "list", "adopt"].contains { command.starts(with: ["snapshot", $0]) }
     }
 
     /// The remedy of a report or a journal, whose help may end with the command.

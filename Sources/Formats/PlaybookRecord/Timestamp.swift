@@ -31,6 +31,9 @@ package struct Timestamp: Sendable, Hashable, Codable, Comparable, FixedText, Cu
             + "T\(padded(parts.hour)):\(padded(parts.minute)):\(padded(parts.second)).\(padded(parts.millisecond, 3))Z"
     }
 
+    /// To the second: `2026-11-21T03:04:05Z`.
+    package var second: String { description.prefix(19) + "Z" }
+
     /// Sorts by time and fits into a file name, for example `20261121T030405Z`.
     package var stamp: String {
         let parts = self.parts

@@ -256,6 +256,10 @@ extension Starter {
                     of: string
                     default: []
                     description: The age public keys, such as age1…, that can decrypt the snapshots; none for snapshots that are not encrypted.
+                  even_if_plain:
+                    type: boolean
+                    default: false
+                    description: Without encrypt_for, save a snapshot although the directory has encrypted backups, or a variable has a key.
                   notify:
                     type: string
                     default: ""
@@ -291,6 +295,7 @@ extension Starter {
                       detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
                       compress: ${{ inputs.compress }}
                       encrypt-for: ${{ inputs.encrypt_for }}
+                      even-if-plain: ${{ inputs.even_if_plain }}
                     timeout: 10m
 
                   - id: second_snapshot
@@ -307,6 +312,7 @@ extension Starter {
                       detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
                       compress: ${{ inputs.compress }}
                       encrypt-for: ${{ inputs.encrypt_for }}
+                      even-if-plain: ${{ inputs.even_if_plain }}
                     timeout: 10m
 
                 """#),
@@ -393,6 +399,10 @@ extension Starter {
                     of: string
                     default: []
                     description: The age public keys, such as age1…, that can decrypt the snapshot; none by default.
+                  even_if_plain:
+                    type: boolean
+                    default: false
+                    description: Without encrypt_for, save a snapshot although the directory has encrypted backups, or a variable has a key.
                   rest:
                     type: duration
                     default: 0s
@@ -421,6 +431,7 @@ extension Starter {
                     with:
                       to: ${{ inputs.backups }}/before-downgrade-${{ run.stamp }}.db
                       encrypt-for: ${{ inputs.encrypt_for }}
+                      even-if-plain: ${{ inputs.even_if_plain }}
                     timeout: 30m
 
                   - id: prepare
@@ -585,6 +596,10 @@ extension Starter {
                     of: string
                     default: []
                     description: The age public keys, such as age1…, that can decrypt the snapshots; none by default.
+                  even_if_plain:
+                    type: boolean
+                    default: false
+                    description: Without encrypt_for, save a snapshot although the directory has encrypted backups, or a variable has a key.
                   keep:
                     type: integer
                     default: 8
@@ -668,6 +683,7 @@ extension Starter {
                       keep: ${{ inputs.keep }}
                       detect-mass-deletion: ${{ inputs.detect_mass_deletion }}
                       encrypt-for: ${{ inputs.encrypt_for }}
+                      even-if-plain: ${{ inputs.even_if_plain }}
                     timeout: 10m
 
                   # kubeadm certs renew all renews them; restart the pods of the control plane afterwards.
@@ -908,6 +924,8 @@ extension Starter {
                     action: snapshot
                     with:
                       to: ${{ inputs.folder }}/snapshot-${{ run.stamp }}.db
+                      # The next step must be able to read it.
+                      even-if-plain: true
                     timeout: 30m
 
                   # This writes the directory on this host. docs/tasks/quorum-lost.md says how to start the member with it.
@@ -1184,6 +1202,10 @@ extension Starter {
                     of: string
                     default: []
                     description: The age public keys, such as age1…, that can decrypt the snapshots; none by default.
+                  even_if_plain:
+                    type: boolean
+                    default: false
+                    description: Without encrypt_for, save a snapshot although the directory has encrypted backups, or a variable has a key.
 
                 steps:
                   - id: backup
@@ -1192,6 +1214,7 @@ extension Starter {
                     with:
                       to: ${{ inputs.backups }}/replace-member-${{ run.stamp }}.db
                       encrypt-for: ${{ inputs.encrypt_for }}
+                      even-if-plain: ${{ inputs.even_if_plain }}
                     timeout: 10m
 
                   - name: Keep the data of a diverged member
@@ -1202,6 +1225,7 @@ extension Starter {
                       to: diverged-member-${{ run.stamp }}.db
                       from: ${{ inputs.failed }}
                       encrypt-for: ${{ inputs.encrypt_for }}
+                      even-if-plain: ${{ inputs.even_if_plain }}
                     timeout: 10m
 
                   # A new member copies the leader's data. This step changes nothing unless members hold different data.
@@ -1388,6 +1412,10 @@ extension Starter {
                     of: string
                     default: []
                     description: The age public keys, such as age1…, that can decrypt the snapshot; none by default.
+                  even_if_plain:
+                    type: boolean
+                    default: false
+                    description: Without encrypt_for, save a snapshot although the directory has encrypted backups, or a variable has a key.
 
                 steps:
                   - id: backup
@@ -1396,6 +1424,7 @@ extension Starter {
                     with:
                       to: ${{ inputs.backup }}/space-recovery-${{ run.stamp }}.db
                       encrypt-for: ${{ inputs.encrypt_for }}
+                      even-if-plain: ${{ inputs.even_if_plain }}
                     timeout: 10m
 
                   - id: compact
@@ -1470,6 +1499,10 @@ extension Starter {
                     of: string
                     default: []
                     description: The age public keys, such as age1…, that can decrypt the snapshot; none by default.
+                  even_if_plain:
+                    type: boolean
+                    default: false
+                    description: Without encrypt_for, save a snapshot although the directory has encrypted backups, or a variable has a key.
                   rest:
                     type: duration
                     default: 0s
@@ -1493,6 +1526,7 @@ extension Starter {
                     with:
                       to: ${{ inputs.backups }}/before-upgrade-${{ run.stamp }}.db
                       encrypt-for: ${{ inputs.encrypt_for }}
+                      even-if-plain: ${{ inputs.even_if_plain }}
                     timeout: 30m
 
                   - id: members

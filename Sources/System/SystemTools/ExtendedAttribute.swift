@@ -9,7 +9,7 @@ package struct ExtendedAttribute: Sendable {
 
     /// The attribute of a file; nil if it has none. This call blocks.
     package func read(from path: String) -> String? {
-        var bytes = [UInt8](repeating: 0, count: 1024)
+        var bytes = [UInt8](repeating: 0, count: 4096)
         let count = getxattr(path, name, &bytes, bytes.count)
         return count < 0 ? nil : String(decoding: bytes[..<count], as: UTF8.self)
     }

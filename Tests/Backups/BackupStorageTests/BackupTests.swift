@@ -1,5 +1,6 @@
 import BackupStorage
 import EtcdSandbox
+import EtcdSnapshot
 import Foundation
 import TestSupport
 import Testing
@@ -8,7 +9,7 @@ import Testing
 struct BackupTests {
     static let secret = "AGE-SECRET-KEY-1NZTLNRTPE8ZQY9P9SZNCX244D93H5PFU2FZDV6WZ2V9UNM2SSFQSXSSMHU"
     static let recipient = "age1rpc8clehpy43aa9zsakqlwfmr3l824u509e39838kytqhe8vnyastmftag"
-    private static let notes = BackupNotes(members: [1, 0xFFFF_FFFF_FFFF_FFFF], revision: 17)
+    private static let notes = BackupNotes(BackupOwner(members: [1, 0xFFFF_FFFF_FFFF_FFFF]), revision: 17)
 
     @Test(
         "What was written is read again, wherever it is, compressed and encrypted or not",
@@ -60,7 +61,7 @@ struct BackupTests {
         let encoding = BackupEncoding(recipients: [try #require(AgeRecipient(Self.recipient))])
         func write(_ stamp: String, _ member: UInt64, _ revision: Int64) async throws {
             let address = BackupAddress("s3://backups/\(folder)etcd-\(stamp).db")
-            let notes = BackupNotes(members: [member], revision: revision)
+            let notes = BackupNotes(BackupOwner(members: [member]), revision: revision)
             try await stores.write(address, replacing: false, as: encoding, notes: notes) {
                 file async throws(BackupProblem) in
                 try await file.write([1, 2, 3])
@@ -77,10 +78,12 @@ struct BackupTests {
 
         let series = try #require(BackupSeries(BackupAddress("s3://backups/\(folder)etcd-20261224T020000Z.db")))
         func surplus(_ retention: Retention) async throws -> [String] {
-            try await series.policy(keeping: retention, beside: BackupNotes(members: [5, 9], revision: 10), stores)
-                .surplus.map { surplus in
-                    String("\(surplus.address)".dropFirst("s3://backups/\(folder)etcd-".count).prefix(8 + 3))
-                }
+            try await series.policy(
+                keeping: retention, beside: BackupNotes(BackupOwner(members: [5, 9]), revision: 10), stores
+            )
+            .surplus.map { surplus in
+                String("\(surplus.address)".dropFirst("s3://backups/\(folder)etcd-".count).prefix(8 + 3))
+            }
         }
         #expect(try await surplus(Retention(newest: 7)) == [])
         #expect(

@@ -114,24 +114,28 @@ struct RcloneTests {
         #expect(arrived == names)
     }
 
-    @Test("Retention reads the notes of many backups with few starts", arguments: [(1000, 0), (100, 101)])
-    func retention(keep: Int, surplus: Int) async throws {
+    @Test(
+        "Retention reads the notes of many backups with few starts", arguments: [(1000, 0), (100, 101)], [true, false])
+    func retention(rule: (keep: Int, surplus: Int), knowsOtherClusters: Bool) async throws {
+        let (keep, surplus) = rule
         defer { folder.remove() }
+        let others = knowsOtherClusters ? #", "etcd-others": "none""# : ""
         let stores = try stores(
             """
             for target; do :; done
             case $1 in
             lsf) for year in $(seq 2001 2200); do echo "5;etcd-${year}0101T000000Z.db"; done ;;
             copy) while read -r name; do
-                echo '{"etcd-members": "7", "etcd-revision": "1", "etcd-permanent-keys": "9"}' >"$target/$name"
+                echo '{"etcd-members": "7", "etcd-revision": "1", "etcd-permanent-keys": "9"\(others)}' >"$target/$name"
             done ;;
             esac
             """)
         let series = try #require(BackupSeries(BackupAddress("rclone:nas:etcd-22500101T000000Z.db")))
-        let notes = BackupNotes(members: [7], revision: 2, permanentKeys: 0)
+        let notes = BackupNotes(BackupOwner(members: [7]), revision: 2, permanentKeys: 0)
         let policy = try await series.policy(keeping: Retention(newest: keep), beside: notes, stores)
         #expect(policy.surplus.count == surplus && policy.newLoss != nil)
-        #expect(calls == ["lsf", "copy"] + (surplus > 0 ? ["copy"] : []) + ["lsf"])
+        let further = surplus > 0 ? 1 : knowsOtherClusters ? 0 : 2
+        #expect(calls == ["lsf", "copy", "lsf"] + Array(repeating: "copy", count: further))
     }
 
     @Test("A new object needs no right to delete")

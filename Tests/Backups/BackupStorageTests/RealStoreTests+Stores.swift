@@ -95,7 +95,7 @@ extension RealStoreTests {
             {
                 let address = top.appending("etcd-2026120\(written.count + 1)T020000Z.db")
                 func write(fails: Bool) async throws(BackupProblem) {
-                    let notes = BackupNotes(members: [7], revision: Int64(written.count))
+                    let notes = BackupNotes(BackupOwner(members: [7]), revision: Int64(written.count))
                     try await stores.write(address, replacing: false, as: encoding, notes: notes) {
                         file async throws(BackupProblem) in
                         for piece in pieces { try await file.write(piece) }
@@ -116,7 +116,7 @@ extension RealStoreTests {
         let missing = top.appending("etcd-20261224T020000Z.db")
         let series = try #require(BackupSeries(missing))
         let policy = try await series.policy(
-            keeping: Retention(newest: 2), beside: BackupNotes(members: [7], revision: 9), stores)
+            keeping: Retention(newest: 2), beside: BackupNotes(BackupOwner(members: [7]), revision: 9), stores)
         // In a folder, only the header of an encrypted file says what such bytes are.
         let known = stores.path(of: top) == nil ? written : written.suffix(2)
         #expect(policy.surplus.map(\.address) == known.dropLast())

@@ -1,4 +1,5 @@
 import BackupStorage
+import EtcdSnapshot
 import ObjectStorage
 import TestSupport
 import Testing
@@ -126,7 +127,7 @@ struct StoreHabitTests {
             for twin in 0...1 where twin == 0 || random.once(in: 2) {
                 revisions[twin] = twin == 0 && day == wipe ? 1 : revisions[twin] + Int64(random.number(0...20))
                 let address = BackupAddress("s3://backups/etcd-202612\(day)T0\(twin)0000Z.db")
-                let notes = BackupNotes(members: [7], revision: revisions[twin], marks: [UInt64(twin)])
+                let notes = BackupNotes(BackupOwner(members: [7], marks: [UInt64(twin)]), revision: revisions[twin])
                 let job = try await StoreJob(backingUp: address, notes, keeping: rule, stores)
                 for file in job.deleted {
                     #expect(files.removeValue(forKey: file) == twin && file != precious, "day \(day): \(file)")

@@ -240,42 +240,25 @@ struct BackupIdentityTests {
     private static let now: Int64 = 1_798_000_000_000
 
     private static func backup(_ name: String, _ members: Set<UInt64>, _ revision: Int64) -> BackupIdentity {
-        BackupIdentity(path: name, members: members, revision: revision, name: name, modified: now, now: now)
+        BackupIdentity(
+            path: name, owner: BackupOwner(members: members), revision: revision, name: name, modified: now, now: now)
     }
 
-    @Test("Backups are grouped by cluster, also if its members were replaced, and sorted by revision")
-    func series() {
-        let series = BackupIdentity.series([
-            Self.backup("a", [1, 2, 3], 50), Self.backup("b", [9], 80), Self.backup("c", [4, 5, 6], 70),
-            Self.backup("d", [3, 4, 5], 60), Self.backup("e", [], 90),
-        ])
-        #expect(series.map { $0.map(\.path) } == [["b"], ["c", "d", "a"]])
-    }
-
-    @Test("The work grows with the number of backups, also if their clusters turn out to be the same one")
-    func growth() {
-        let number = 1000
-        var clusters = ClusterGroups()
-        for index in 0..<number { clusters.add(Self.backup("a\(index)", [1, 2, 3], Int64(index))) }
-        #expect(clusters.moves == 0)
-        // Each member was replaced, and the backups in between come last.
-        let old = 0..<UInt64(number)
-        let between = 1..<UInt64(number)
-        for index in old { clusters.add(Self.backup("b\(index)", [10 + index], 1)) }
-        for index in between { clusters.add(Self.backup("c\(index)", [9 + index, 10 + index], 1)) }
-        #expect(clusters.groups.map(\.count) == [number, 2 * number - 1])
-        #expect(clusters.moves < number * 11)
+    @Test("Without times in the names, the revision decides")
+    func revisions() {
+        let backups = [Self.backup("a", [1], 50), Self.backup("b", [1], 70), Self.backup("c", [1], 60)]
+        #expect(BackupIdentity.newestFirst(backups).map(\.path) == ["b", "c", "a"])
     }
 
     @Test("If all names have a time, it decides, because a restore can lower revisions")
     func times() {
         let names = ["etcd-20261120T030405Z.db", "etcd-20261122T030405Z.db", "etcd-20261121T030405Z.db"]
         let backups = zip(names, [900, 10, 1000]).map { Self.backup($0, [1], Int64($1)) }
-        #expect(BackupIdentity.series(backups)[0].map(\.revision) == [10, 1000, 900])
+        #expect(BackupIdentity.newestFirst(backups).map(\.revision) == [10, 1000, 900])
         #expect(backups[0].taken == 1_795_143_845_000)
         // A name with a time in the future says nothing.
         let odd = backups + [Self.backup("etcd-20991122T030405Z.db", [1], 950)]
-        #expect(BackupIdentity.series(odd)[0].map(\.revision) == [1000, 950, 900, 10])
+        #expect(BackupIdentity.newestFirst(odd).map(\.revision) == [1000, 950, 900, 10])
     }
 
     @Test(

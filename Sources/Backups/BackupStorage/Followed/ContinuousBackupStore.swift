@@ -48,11 +48,7 @@ package struct ContinuousBackupStore: Sendable {
 
     /// The files of a folder, and those that followers can have written below it.
     static func files(in address: BackupAddress, _ stores: BackupStores) async throws(BackupProblem) -> Listing {
-        try await stores.of(address).list(address.appending("").name) { folder in
-            let parts = folder.split(separator: "/")
-            return !folder.hasPrefix(".")
-                && (parts.count == 1 || parts.count == 2 && ["snapshots", "log"].contains(parts[1]))
-        }
+        try await stores.of(address).list(address.appending("").name, withFolders: true)
     }
 
     init?(_ address: BackupAddress, _ files: [StoredFile]) {
@@ -68,22 +64,6 @@ package struct ContinuousBackupStore: Sendable {
         histories = found.values.filter { !$0.isEmpty }.map { $0.sorted() }.sorted { $0.name < $1.name }
         guard !histories.isEmpty else { return nil }
         self.address = address
-    }
-
-    /// Whether the newest snapshot of a store is encrypted; false if it has none.
-    package static func endsEncrypted(_ address: BackupAddress, _ stores: BackupStores) async throws(BackupProblem)
-        -> Bool
-    {
-        let snapshots = Self(address, try await files(in: address, stores).files)?.histories.flatMap(\.snapshots)
-        guard let newest = snapshots?.max(by: { $0.time < $1.time })?.address else { return false }
-        return AgeDecryption.recognizes(try await stores.of(newest).start(of: newest.name, count: 1024))
-    }
-
-    /// The same place with only these histories; nil if none remains.
-    package func keeping(_ kept: [History]) -> ContinuousBackupStore? {
-        var store = self
-        store.histories = histories.filter { history in kept.contains { $0.address == history.address } }
-        return store.histories.isEmpty ? nil : store
     }
 
     /// Whether a `follow` process has written this file.

@@ -7,6 +7,8 @@ package struct Lineage: Sendable {
     package var histories: [History]
     /// The id of the cluster; nil if no file that has it can be read.
     package var cluster: UInt64?
+    /// The names of the histories whose own files show that ID.
+    var identified: Set<String> = []
     /// How many keys etcd last counted; nil if that is not stored.
     var keys: Int64?
 
@@ -39,7 +41,7 @@ package struct Lineage: Sendable {
     }
 
     /// Names have whole seconds, and a `follow` process begins its next history at once.
-    package static let handover = Duration.seconds(1)
+    private static let handover = Duration.seconds(1)
 }
 
 extension ContinuousBackupStore {
@@ -53,6 +55,7 @@ extension ContinuousBackupStore {
             for segment in history.segments.suffix(3).reversed() where next.cluster == nil {
                 guard let content = try await reader.readIfWhole(segment) else { continue }
                 next.cluster = content.cluster
+                next.identified = [history.name]
                 next.keys = content.counts.last?.keys
             }
             guard let index = found.lastIndex(where: { $0.continues(in: next) }) else {
@@ -61,6 +64,7 @@ extension ContinuousBackupStore {
             }
             if next.lastRevision >= found[index].lastRevision { found[index].keys = next.keys ?? found[index].keys }
             found[index].cluster = found[index].cluster ?? next.cluster
+            found[index].identified.formUnion(next.identified)
             found[index].histories.append(history)
         }
         return found

@@ -19,11 +19,8 @@ package struct Doubt: Sendable, Hashable {
     package var text: String
     /// Whether newer data is stored, and cannot be restored.
     package var isLoss: Bool
-    /// The backups among which only the operator can choose; empty if the chosen one is the likeliest.
-    package var candidates: [String]
 
-    package init(_ text: String, isLoss: Bool = false, candidates: [String] = []) {
-        self.candidates = candidates
+    package init(_ text: String, isLoss: Bool = false) {
         self.text = text
         self.isLoss = isLoss
     }
@@ -36,13 +33,14 @@ package struct MomentSearch: Sendable {
     package let lineages: [Lineage]
     let now: Timestamp
 
-    package init(_ store: ContinuousBackupStore, _ reader: BackupReader, now: Timestamp = .now())
-        async throws(BackupProblem)
-    {
+    /// - Parameter known: the lineages of the store, if they were read already.
+    package init(
+        _ store: ContinuousBackupStore, _ reader: BackupReader, known: [Lineage]? = nil, now: Timestamp = .now()
+    ) async throws(BackupProblem) {
         self.store = store
         self.reader = reader
         self.now = now
-        lineages = try await store.lineages(reader)
+        lineages = if let known { known } else { try await store.lineages(reader) }
     }
 
     /// The ways to restore a moment, the best first; at least one.
@@ -100,7 +98,7 @@ package struct MomentSearch: Sendable {
         var ways = ways(to: revision, at: time, in: index, doubts)
         var own = [lineages[index]]
         if let before = ends.last(where: { $0.0 < index && !lineages[$0.0].overlaps(lineages[index]) })?.0 {
-            if lineages[before].cluster == lineages[index].cluster { own.append(lineages[before]) }
+            own.append(lineages[before])
             let earlier = StoredMoment.Earlier(
                 keys: lineages[before].keys, revision: lineages[before].lastRevision, advice: alternative(before))
             for way in ways.indices { ways[way].earlier = earlier }

@@ -34,15 +34,12 @@ final class RcloneStore: BackupStore {
         return habits
     }
 
-    func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) async throws(BackupProblem)
-        -> Listing
-    {
+    func list(_ prefix: String, withFolders: Bool) async throws(BackupProblem) -> Listing {
         let folder = Self.parts(prefix).folder
-        let depth = enters("folder") ? 3 : 1
-        let wantsHidden = Self.parts(prefix).name.hasPrefix(".")
+        let depth = withFolders ? 3 : 1
         var listing = Listing()
         do throws(BackupProblem) {
-            listing.files = try await entries(in: folder, depth: depth, withHidden: wantsHidden)
+            listing.files = try await entries(in: folder, depth: depth)
         } catch {
             guard error.kind == .denied, depth > 1 else { throw error }
             // One closed folder fails the whole listing, so each is listed alone.
@@ -59,16 +56,12 @@ final class RcloneStore: BackupStore {
     }
 
     /// The files and folders. The name of a folder ends in a slash.
-    private func entries(
-        in folder: String, depth: Int, withHidden: Bool = false
-    ) async throws(BackupProblem) -> [StoredFile] {
+    private func entries(in folder: String, depth: Int) async throws(BackupProblem) -> [StoredFile] {
         let flags = ["lsf", "--recursive", "--max-depth", "\(depth)", "--format", "sp", "--exclude", "/lost+found/**"]
         let text = String(decoding: try await rclone.output(flags, folder) ?? [], as: UTF8.self)
         return text.split(separator: "\n").compactMap { line in
             let parts = line.split(separator: ";", maxSplits: 1)
-            guard parts.count == 2, let bytes = Int64(parts[0]),
-                withHidden || parts[1].split(separator: "/").last?.hasPrefix(".") == false
-            else { return nil }
+            guard parts.count == 2, let bytes = Int64(parts[0]) else { return nil }
             return StoredFile(name: folder + parts[1], bytes: bytes)
         }
     }

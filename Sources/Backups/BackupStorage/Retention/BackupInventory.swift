@@ -43,10 +43,14 @@ package struct BackupInventory: Sendable {
     package var leftovers: [BackupAddress] = []
     /// The times of the marked backups that have gone. Their losses were told.
     var formerLosses: [Timestamp] = []
-    /// The backups of other clusters, as far as they were read, the oldest first.
+    /// The backups of other clusters, and those that fit several, as far as they were read, the oldest first.
     package var foreign: [StoredBackup] = []
-    /// The one of them with which the cluster is compared; nil if the cluster has a backup of its own.
-    var predecessor: StoredBackup?
+    /// The one of them with which the first backup of a cluster is compared.
+    var lastOfSeries: StoredBackup?
+    /// The clusters of the series, this one first; empty if there is no other.
+    var clusters: [StoredCluster] = []
+    /// What the run records about its retention; nil if the record has that already.
+    package var record: RetentionRecord?
     /// False if hidden files cannot be listed, so that a marker would not be found again.
     var showsMarkers = true
     /// Whether the store keeps the data of deleted files.
@@ -58,55 +62,51 @@ package struct BackupInventory: Sendable {
 }
 
 extension EarlierBackups {
-    /// Reads what retention needs. Changes nothing.
+    /// Reads what retention needs, and decides. Changes nothing.
     ///
-    /// - Parameters:
-    ///   - retention: nil if every backup remains.
-    ///   - isShort: whether the disk may lack room, so that any backup may have to go.
-    package func inventory(keeping retention: Retention?, isShort: Bool = false) async throws(BackupProblem)
-        -> BackupInventory
+    /// - Parameter isShort: whether the disk may lack room, so that any backup may have to go.
+    package mutating func policy(keeping settings: RetentionSettings, isShort: Bool = false)
+        async throws(BackupProblem) -> RetentionPolicy
     {
-        var earlier = self
-        let mayShrink = retention.map(mayShrink(under:)) ?? false
-        if mayShrink || isShort { try await earlier.readAll() }
-        guard let retention else { return await earlier.inventoryOfNewest() }
-        var inventory = await earlier.uncountedInventory()
-        try await addMarkers(to: &inventory)
-        inventory.notes = StepNote.laterFiles(
-            laterFiles.compactMap { series.time(in: $0.name) }.filter { $0 > inventory.new.time })
-        if mayShrink, inventory.predecessor == nil {
-            inventory.notes += StepNote.spared(inventory.foreign.count, RetentionPolicy.ofOtherClusters)
+        if let problem = hidden.problem { throw problem }
+        let mayShrink = mayShrink(under: settings.retention(after: sorting.records.numbers))
+        if mayShrink || isShort { try await readAll() } else { try await findClusters() }
+        let sorting = sorting
+        let recorded = sorting.records.numbers
+        let retention = settings.retention(after: recorded)
+        var inventory = await uncountedInventory(sorting)
+        addMarkers(to: &inventory)
+        let numbers = recorded.merging(settings.chosen) { $1 }
+        if numbers != recorded {
+            inventory.record = RetentionRecord(numbers, of: cluster.owner, in: series, after: sorting.records)
         }
-        if mayShrink { inventory.notes += StepNote.unreadFiles(earlier.found.count(where: \.identity.members.isEmpty)) }
+        inventory.notes =
+            StepNote.raisedNumbers(settings.raised(by: recorded))
+            + StepNote.laterFiles(laterFiles.compactMap { series.time(in: $0.name) }.filter { $0 > inventory.new.time })
+        if mayShrink { inventory.notes += StepNote.unreadFiles(found.count { !$0.identity.owner.isKnown }) }
         if retention.detectsMassDeletions { await inventory.countKeys(keeping: retention, ofAll: isShort, stores) }
-        return inventory
+        return RetentionPolicy(retention, inventory)
     }
 
     /// What the files that were read show about the cluster, for a run that deletes nothing. It needs no request.
     package func inventoryOfNewest() async -> BackupInventory {
-        var inventory = await uncountedInventory()
+        var inventory = await uncountedInventory(sorting)
         await inventory.countKeys(keeping: Retention(newest: .max), ofAll: false, stores)
         return inventory
     }
 
     /// The backups of other clusters among those that were read, the oldest first.
-    package var foreign: [StoredBackup] {
-        let own = Set(own(among: found).map(\.path))
-        return found.filter { !$0.identity.members.isEmpty && !own.contains($0.identity.path) }.map {
-            backup($0.identity, $0.facts)
-        }
-    }
+    package var foreign: [StoredBackup] { sorting.foreign.map(backup) }
 
-    private func uncountedInventory() async -> BackupInventory {
+    private func uncountedInventory(_ sorting: Sorting) async -> BackupInventory {
         let new = StoredBackup(
             series.new, time: series.time(of: series.new), revision: cluster.revision, keys: cluster.permanentKeys)
         var inventory = BackupInventory(new: new)
-        let facts = Dictionary(found.map { ($0.identity.path, $0.facts) }) { first, _ in first }
         // Once versioning is on, it also keeps the objects from before, which have no version.
         inventory.isVersioned = found.last?.facts?.isVersioned == true
-        for identity in own(among: found) {
-            guard let facts = facts[identity.path] ?? nil else { continue }
-            var backup = backup(identity, facts)
+        for noted in sorting.own {
+            guard let facts = noted.facts else { continue }
+            var backup = backup(noted)
             backup.freedBytes = facts.isLocked || facts.isVersioned || inventory.isVersioned ? 0 : facts.bytes
             if let path = stores.path(of: backup.address) {
                 backup.freedBytes = await FileThread.shared.run { FileFacts(path)?.ownSpace ?? 0 }
@@ -114,47 +114,43 @@ extension EarlierBackups {
             }
             inventory.backups.append(backup)
         }
-        inventory.foreign = foreign
-        if inventory.backups.isEmpty { inventory.predecessor = await predecessor() }
+        inventory.foreign = sorting.foreign.map(backup)
+        if !sorting.others.isEmpty {
+            let own = NotedBackup(series.new, nil, cluster)
+            inventory.clusters = ([[own]] + sorting.others).map { backups in
+                let first = Timestamp(milliseconds: backups[backups.count - 1].identity.taken)
+                return StoredCluster(backups[0].identity, first: first, backups: backups.count)
+            }
+        }
+        // A cluster that was restored, or that has started empty, can have a new ID.
+        if inventory.backups.isEmpty,
+            let last = sorting.foreign.last(where: { !$0.identity.owner.hasOtherContext(than: cluster.owner) })
+        {
+            var counts = KeyCounts(stores)
+            inventory.lastOfSeries = backup(last)
+            inventory.lastOfSeries?.keys = await counts.count(in: last.identity)
+        }
         return inventory
     }
 
-    /// The last backup of the cluster that this one may replace. If several were backed up side by side, it is the
-    /// backup with the most keys, so that a small neighbour hides no loss.
-    private func predecessor() async -> StoredBackup? {
-        let clusters = BackupIdentity.series(found.map(\.identity)).map { $0.sorted { $0.path < $1.path } }
-        guard let start = clusters.max(by: { $0[$0.count - 1].path < $1[$1.count - 1].path })?.first else { return nil }
-        var counts = KeyCounts(stores, reading: 4 << 30)
-        var candidates: [StoredBackup] = []
-        for last in clusters.compactMap(\.last) where last.path >= start.path {
-            var candidate = backup(last, nil)
-            candidate.keys = await counts.count(in: last)
-            candidates.append(candidate)
-        }
-        return candidates.max { ($0.keys ?? -1, $0.time) < ($1.keys ?? -1, $1.time) }
-    }
-
-    private func backup(_ identity: BackupIdentity, _ facts: StoredFacts?) -> StoredBackup {
+    private func backup(_ noted: NotedBackup) -> StoredBackup {
+        let identity = noted.identity
         let address = BackupAddress(identity.path)
         var backup = StoredBackup(
             address, time: series.time(of: address), revision: identity.revision, keys: identity.permanentKeys)
         backup.requested = identity.requested.map(Timestamp.init(milliseconds:))
-        backup.bytes = facts?.bytes ?? 0
-        backup.isLocked = facts?.isLocked ?? false
+        backup.bytes = noted.facts?.bytes ?? 0
+        backup.isLocked = noted.facts?.isLocked ?? false
         return backup
     }
 
-    private func addMarkers(to inventory: inout BackupInventory) async throws(BackupProblem) {
-        let existing = Set(files.map(\.name))
-        let hidden: [StoredFile]
-        do throws(BackupProblem) { hidden = try await series.files(startingWith: "." + series.prefix, stores) } catch {
-            // A policy can allow only the names of the backups.
-            guard error.kind == .denied else { throw error }
+    private func addMarkers(to inventory: inout BackupInventory) {
+        if let denial = hidden.denial {
             inventory.showsMarkers = false
-            for index in inventory.backups.indices { inventory.backups[index].markerProblem = error.message }
-            return
+            for index in inventory.backups.indices { inventory.backups[index].markerProblem = denial.message }
         }
-        for file in hidden.map(\.name) {
+        let existing = Set(files.map(\.name))
+        for file in hidden.names {
             guard let (name, kind) = BackupLoss.Kind.backup(markedBy: file), let time = series.time(in: name),
                 time < inventory.new.time
             else { continue }

@@ -8,7 +8,7 @@ package struct BackupSeries: Sendable {
     let prefix: String
     /// A folder, or the beginning of the names in a bucket, with its last slash.
     private let folder: String
-    private let suffix: String
+    let suffix: String
 
     /// Nil if the name has no time stamp such as `20261121T030405Z`.
     package init?(_ address: BackupAddress) {
@@ -20,6 +20,9 @@ package struct BackupSeries: Sendable {
         prefix = String(name[..<stamp.lowerBound])
         suffix = String(name[stamp.upperBound...])
     }
+
+    /// What the addresses of its files have in common.
+    package var pattern: BackupAddress { address(of: "\(prefix)*\(suffix)") }
 
     /// The bytes that ``sweep(_:)`` would free.
     package func sweepable(_ stores: BackupStores) async -> Int64 {
@@ -39,24 +42,9 @@ package struct BackupSeries: Sendable {
         return Timestamp(stamp: String(name).dropFirst(prefix.count).dropLast(suffix.count))
     }
 
-    /// The newest file whose name differs from those of this series only in the endings that encryption and compression
-    /// add; nil if there is none, or if it has the stamp of the new backup.
-    func earlierEncryptedVariant(among files: [StoredFile]) -> StoredFile? {
-        func stamp(of file: StoredFile) -> Timestamp? {
-            [".age", ".zst.age"].filter(file.name.hasSuffix).compactMap { time(in: file.name.dropLast($0.count)) }.first
-        }
-        return files.last { stamp(of: $0) != nil }.flatMap { stamp(of: $0) == time(of: new) ? nil : $0 }
-    }
-
     /// The time in the name of one of its backups.
     func time(of backup: BackupAddress) -> Timestamp {
         time(in: RcloneStore.parts(backup.name).name) ?? Timestamp(milliseconds: 0)
-    }
-
-    /// Whether a file is in the same folder, and has such a name.
-    package func contains(_ file: BackupAddress) -> Bool {
-        let name = String(RcloneStore.parts(file.name).name)
-        return isOne(name) && address(of: name) == file
     }
 
     private func isOne(_ name: String) -> Bool { time(in: name) != nil }
@@ -65,7 +53,7 @@ package struct BackupSeries: Sendable {
 
     /// The files of the folder whose names begin like this, in the order of their names.
     func files(startingWith start: String, _ stores: BackupStores) async throws(BackupProblem) -> [StoredFile] {
-        try await stores.of(new).list(folder + start) { _ in false }.files
+        try await stores.of(new).list(folder + start, withFolders: false).files
             .map { StoredFile(name: String($0.name.dropFirst(folder.count)), bytes: $0.bytes) }
             .sorted { $0.name < $1.name }
     }

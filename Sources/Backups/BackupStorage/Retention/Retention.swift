@@ -4,6 +4,8 @@ import PlaybookRecord
 package struct Retention: Sendable, Equatable {
     /// The newest ones, including the new one.
     package var newest: Int
+    /// The same if space is short. It is lower if `newest` only comes from the record of the series.
+    var newestIfShort: Int
     package var daily: Int
     package var weekly: Int
     package var monthly: Int
@@ -13,6 +15,7 @@ package struct Retention: Sendable, Equatable {
 
     package init(newest: Int, daily: Int = 0, weekly: Int = 0, monthly: Int = 0, yearly: Int = 0) {
         self.newest = newest
+        newestIfShort = newest
         self.daily = daily
         self.weekly = weekly
         self.monthly = monthly
@@ -24,12 +27,14 @@ package struct Retention: Sendable, Equatable {
 
     /// For how many backups there must be room, so that the rules never leave none for a new backup. Beside those of
     /// the periods, the newest marked backup and the fullest never go.
-    var neededRoom: Int { hasPeriods ? newest + daily + weekly + monthly + yearly + 2 : max(newest + 1, 4) }
+    var neededRoom: Int {
+        hasPeriods ? newestIfShort + daily + weekly + monthly + yearly + 2 : max(newestIfShort + 1, 4)
+    }
 
     /// How many backups remain even if room is short.
     ///
     /// - Parameter times: from the newest to the oldest.
-    func fewest(of times: [Timestamp]) -> Int { max(newest, keptByPeriods(times).count) }
+    func fewest(of times: [Timestamp]) -> Int { max(newestIfShort, keptByPeriods(times).count) }
 
     /// Those that remain, of the times when backups were taken.
     ///

@@ -31,37 +31,50 @@ extension RetentionPolicy {
                 + "revision \(backup.revision), and \(name) has \(later.revision)"
             let file = isNew ? "that file" : "the first file"
             let help = "if that was not intended, recover the cluster from \(file). Otherwise, you can delete it"
-            return StepNote(Attention(.revisionFell, cause, help: help))
+            return StepNote(Attention(.revisionFell, cause, remedy: amongClusters ?? Remedy(help: help)))
         }
         let cause = "most keys were deleted \(when): \(Self.keys(of: backup)), and \(name) has \(later.keys ?? 0)"
         let remedy = Remedy(
             help: "\(Self.adviceForQueue); if the deletion was a mistake, list the keys that you can restore",
             command: ["undelete", "--from", CommandWords.path("\(backup.address)")])
+        return StepNote(Attention(.massDeletion, cause, remedy: amongClusters ?? remedy))
+    }
+
+    /// The advice after a loss if the right backup can be another cluster's; nil if the series has only one.
+    private var amongClusters: Remedy? {
+        guard !inventory.foreign.isEmpty else { return nil }
+        return Remedy(
+            help: "if that was not intended, find this cluster's last good backup before you recover it: the directory "
+                + "has backups of several clusters, or from before and after a restore",
+            command: ["snapshot", "list", inventory.new.address.folder.operand])
+    }
+
+    /// The entry if the first backup of a cluster lacks most keys of the newest backup in its series.
+    package var lossBeforeFirstBackup: StepNote? {
+        guard retention.detectsMassDeletions, let last = inventory.lastOfSeries, let before = last.keys,
+            let now = inventory.new.keys, MassDeletion.isOne(from: before, to: now), let remedy = amongClusters
+        else { return nil }
+        let cause =
+            "this is the first backup of this cluster here, and most keys of the newest backup are missing: "
+            + "\(Self.keys(of: last)), and the cluster has \(now)"
         return StepNote(Attention(.massDeletion, cause, remedy: remedy))
     }
 
-    /// The entry for the first backup of a cluster in a series that holds only other clusters' backups. A cluster that
-    /// was restored, or that has started empty, can have a new ID, so missing keys count as a loss.
-    package var firstBackup: StepNote? {
-        guard let last = inventory.predecessor else { return nil }
+    /// The entry if the series has the backups of several clusters.
+    package var severalClusters: StepNote? {
+        guard let own = inventory.clusters.first else { return nil }
+        let others = inventory.clusters.dropFirst()
+        let folder = inventory.new.address.folder
         let cause =
-            "this is the first backup of this cluster here, and keep never deletes the "
-            + "\(HumanValue.count(inventory.foreign.count, "file")) \(Self.ofOtherClusters)"
-        let help =
-            "delete or move the earlier files when you no longer need them. If another cluster still uses this "
-            + "directory, give each cluster its own, such as backups/{context}"
-        guard let before = last.keys, let now = inventory.new.keys else {
-            let unknown = "It is unknown whether the keys of \(last.address) are missing now"
-            return StepNote(Attention(.otherClusterBackups, "\(cause). \(unknown)", help: help))
-        }
-        let counts = "\(Self.keys(of: last)), and the cluster has \(now)"
-        guard MassDeletion.isOne(from: before, to: now) else {
-            let calm = "There is no sign that most of their keys are missing: \(counts)"
-            return StepNote(Attention(.otherClusterBackups, "\(cause). \(calm)", help: help))
-        }
-        let recovery = "if the cluster should have these keys, recover it from that file. Otherwise, \(help)"
-        let code: AttentionCode = retention.detectsMassDeletions ? .massDeletion : .otherClusterBackups
-        return StepNote(Attention(code, "\(cause). Most of their keys are missing now: \(counts)", help: recovery))
+            "\(folder.operand) has the backups of several clusters, so a restore cannot choose, and keep deletes only "
+            + "this cluster's files. The newest backup of this cluster is \(own.words). The other "
+            + "\(others.count == 1 ? "cluster has" : "clusters have") \(HumanValue.list(others.map(\.words)))"
+        let remedy = Remedy(
+            help: "if another cluster writes there, give each cluster its own directory, such as backups/{context}, "
+                + "and move its files. If all are this cluster, as after a restore, adopt them",
+            command: ["snapshot", "adopt", folder.operand]
+                + inventory.clusters.map { CommandWords.path(BackupAddress($0.newest).lastName) })
+        return StepNote(Attention(.otherClusterBackups, cause, remedy: remedy))
     }
 
     /// The entry if a mass deletion since the last backup would go unnoticed.

@@ -45,7 +45,28 @@ extension RetentionPolicy {
             let help = "add space for more backups, or delete or move the held backups that you do not need there"
             return StepNote(Attention(.deletedForRoom, cause, help: help))
         }
-        return entries + (others.isEmpty ? [] : ["deleted \(Self.names(others)) early, to free space"])
+        let rest: [StepNote] = others.isEmpty ? [] : ["deleted \(Self.names(others)) early, to free space"]
+        return entries + rest + entry(ifFewerRemainAfter: gone)
+    }
+
+    /// The entry if other clusters' files, or a `keep` that only the record has, leave fewer backups than were asked for.
+    private func entry(ifFewerRemainAfter gone: [Verdict]) -> [StepNote] {
+        let remaining = verdicts.count - gone.count
+        guard !gone.isEmpty, remaining < max(fewest, retention.newest) else { return [] }
+        let deletion = "there was not enough space, so retention has deleted \(Self.names(gone.map(\.backup.address)))"
+        guard remaining < fewest else {
+            let cause = "\(deletion), although the series records keep: \(retention.newest)"
+            let help = "add space for more backups, or set keep to a number that fits"
+            return [StepNote(Attention(.deletedForRoom, cause, help: help))]
+        }
+        let cause = "\(deletion): \(foreignFiles) count toward the \(HumanValue.count(fewest, "file")) that must remain"
+        return [StepNote(Attention(.deletedForRoom, cause, help: Self.adviceForForeignFiles))]
+    }
+
+    private var foreignFiles: String {
+        let size = HumanValue.size(inventory.foreign.reduce(0) { $0 + $1.bytes })
+        return "\(HumanValue.count(inventory.foreign.count, "file")) (\(size)) from another cluster, or from this "
+            + "cluster before a restore"
     }
 
     var notesOnMissingMarkers: [StepNote] {
@@ -64,13 +85,10 @@ extension RetentionPolicy {
         var cause = held.isEmpty ? "" : "; retention holds " + held.map(Self.described).joined(separator: ", and ")
         var advice = retention.newest == .max ? "" : ". Provide space for \(retention.neededRoom) backups"
         if let newest = inventory.foreign.last {
-            let size = HumanValue.size(inventory.foreign.reduce(0) { $0 + $1.bytes })
             let older = inventory.foreign.dropLast()
             let names = older.first.map { "\($0.address) \(older.count == 1 ? "and" : "to") " } ?? ""
-            cause +=
-                "; keep never deletes \(HumanValue.count(inventory.foreign.count, "file")) (\(size)) "
-                + "\(Self.ofOtherClusters): \(names)\(newest.address)"
-            advice += ". Delete or move the files of other clusters if you no longer need them"
+            cause += "; keep never deletes \(foreignFiles): \(names)\(newest.address)"
+            advice += ". You can also \(Self.adviceForForeignFiles)"
         }
         if !held.isEmpty { advice += ". You can also delete or move the held files" }
         if held.contains(where: { $0.loss?.kind == .massDeletion }) { advice += "; \(Self.adviceForQueue)" }
@@ -96,7 +114,8 @@ extension RetentionPolicy {
     }
 
     static let adviceForQueue = "for a cluster that holds a queue, set detect-mass-deletion: false"
-    static let ofOtherClusters = "from another cluster, or from this cluster before a restore"
+    private static let adviceForForeignFiles =
+        "move the files of another cluster away, or adopt those from before a restore with snapshot adopt"
 }
 
 extension StepNote {
@@ -104,6 +123,20 @@ extension StepNote {
     package static func unlisted(_ problem: BackupProblem) -> StepNote {
         let help = problem.advice.isEmpty ? "let the job list and read the earlier backups" : problem.advice
         return StepNote(Attention(.retentionFailed, "no old snapshot is deleted: \(problem.message)", help: help))
+    }
+
+    /// The numbers that the record of the series has raised.
+    static func raisedNumbers(_ numbers: [RetentionSettings.Number: Int]) -> [StepNote] {
+        let raised = RetentionSettings.Number.allCases.compactMap { number in
+            numbers[number].map { "\(number.rawValue): \($0)" }
+        }
+        guard !raised.isEmpty else { return [] }
+        return [
+            """
+            retention uses \(HumanValue.list(raised)), which an earlier run has set for these backups; to lower a \
+            number, set its argument or its input yourself
+            """
+        ]
     }
 
     static func undeleted(_ problems: [String]) -> [StepNote] {

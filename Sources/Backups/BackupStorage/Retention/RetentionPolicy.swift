@@ -153,13 +153,16 @@ package struct RetentionPolicy: Sendable {
         return surplus.isEmpty ? Self.first(of: candidates, freeing: bytes) : surplus.map(\.backup)
     }
 
-    /// All backups that may are deleted to free space, in their order. At least `keep` files remain, and as many as the periods have.
+    /// All backups that may be deleted to free space, in their order. At least `keep` files remain, and as many as the
+    /// periods have. The files of other clusters count toward these, or they would stop the backups after a restore.
     func candidates(withNewest: Bool) -> [Verdict] {
         let allowed = verdicts.dropLast(withNewest ? 0 : 1)
         let ranked = Rank.allCases.flatMap { rank in allowed.filter { $0.rank == rank } }
-        let fewest = retention.fewest(of: inventory.backups.reversed().map(\.time))
-        return Array(ranked.prefix(max(verdicts.count - fewest, 0)))
+        return Array(ranked.prefix(max(verdicts.count + inventory.foreign.count - fewest, 0)))
     }
+
+    /// How many files remain even if room is short.
+    var fewest: Int { retention.fewest(of: inventory.backups.reversed().map(\.time)) }
 
     private static func first(of candidates: [Verdict], freeing bytes: Int64) -> [StoredBackup] {
         var chosen: [StoredBackup] = []

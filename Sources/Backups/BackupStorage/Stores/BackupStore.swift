@@ -4,10 +4,9 @@ package import PlaybookRecord
 package protocol BackupStore: Sendable {
     /// The files whose names begin with `prefix`, in no particular order.
     ///
-    /// - Parameter enters: whether to look into a folder, by its name behind the prefix. A store that has no real folders
-    ///   lists everything.
-    func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) async throws(BackupProblem)
-        -> Listing
+    /// - Parameter withFolders: whether to list the files further down too, at least as deep as a `follow` process
+    ///   writes them. A store that has no real folders then lists everything.
+    func list(_ prefix: String, withFolders: Bool) async throws(BackupProblem) -> Listing
     /// Nil if there is no such file.
     func facts(of name: String) async throws(BackupProblem) -> StoredFacts?
     /// The same without the metadata, which can take a request of its own.

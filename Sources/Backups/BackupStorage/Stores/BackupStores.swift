@@ -109,9 +109,7 @@ package final class BackupStores: Sendable {
         do throws(Failure) {
             let value = try await fill(writer)
             let bytes = try await Failure.wrapping { () async throws(BackupProblem) in try await writer.commit() }
-            if let notes, notes.requested != nil, !encoding.compresses, encoding.recipients.isEmpty,
-                let path = path(of: address)
-            {
+            if let notes, !encoding.compresses, encoding.recipients.isEmpty, let path = path(of: address) {
                 await FileThread.shared.run { notes.attach(to: path) }
             }
             return (value, bytes)

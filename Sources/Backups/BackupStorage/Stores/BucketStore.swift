@@ -22,11 +22,11 @@ final class BucketStore: BackupStore {
         self.environment = environment
     }
 
-    func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) async throws(BackupProblem)
-        -> Listing
-    {
+    func list(_ prefix: String, withFolders: Bool) async throws(BackupProblem) -> Listing {
+        let entries = try await using { bucket async throws(StoreError) in
+            try await bucket.list(prefix, isRecursive: withFolders)
+        }
         // Web consoles make a folder as an empty object.
-        let entries = try await using { bucket async throws(StoreError) in try await bucket.list(prefix) }
         return Listing(entries.filter { !$0.name.hasSuffix("/") }.map { StoredFile(name: $0.name, bytes: $0.bytes) })
     }
 

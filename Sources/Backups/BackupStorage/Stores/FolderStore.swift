@@ -3,20 +3,24 @@ import SystemTools
 
 /// The files of this host. A name is a path.
 struct FolderStore: BackupStore {
-    func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) async throws(BackupProblem)
-        -> Listing
-    {
+    func list(_ prefix: String, withFolders: Bool) async throws(BackupProblem) -> Listing {
         let folder = prefix.lastIndex(of: "/").map { String(prefix[...$0]) } ?? ""
         return try await Self.onFileThread { () throws(FileProblem) in
             var listing = Listing()
-            try Self.add(folder, below: "", enters, to: &listing)
-            listing.files.removeAll { !$0.name.hasPrefix(prefix) }
+            try Self.add(folder, below: "", prefix, withFolders, to: &listing)
             return listing
         }
     }
 
+    /// Whether a folder can be a history, or one of its two folders.
+    private static func mayBeFollowed(_ folder: String) -> Bool {
+        let parts = folder.split(separator: "/")
+        return !folder.hasPrefix(".")
+            && (parts.count == 1 || parts.count == 2 && ["snapshots", "log"].contains(parts[1]))
+    }
+
     private static func add(
-        _ top: String, below: String, _ enters: (String) -> Bool, to listing: inout Listing
+        _ top: String, below: String, _ prefix: String, _ withFolders: Bool, to listing: inout Listing
     ) throws(FileProblem) {
         let folder = top + below
         let path = folder.count > 1 ? String(folder.dropLast()) : folder.isEmpty ? "." : folder
@@ -31,11 +35,12 @@ struct FolderStore: BackupStore {
             guard error.code == EACCES, below.count(where: { $0 == "/" }) == 1 else { throw error }
             return listing.addClosed(.file(folder), systemMessage(error.code))
         }
-        for name in names {
+        for name in names where (folder + name).hasPrefix(prefix) {
             if let facts = FileFacts(folder + name) {
                 listing.files.append(StoredFile(name: folder + name, bytes: facts.bytes))
             } else if isFolder(folder + name) {
-                if enters(below + name) { try add(top, below: below + name + "/", enters, to: &listing) }
+                guard withFolders, mayBeFollowed(below + name) else { continue }
+                try add(top, below: below + name + "/", prefix, withFolders, to: &listing)
             } else if below.isEmpty, BackupFolder.isNameOfSnapshot(name), leadsAway(folder + name, from: path) {
                 listing.gaps.append(
                     """

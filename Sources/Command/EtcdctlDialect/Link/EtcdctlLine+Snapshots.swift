@@ -20,7 +20,8 @@ extension EtcdctlLine {
         }
         var step = try step("snapshot", ["to": .literal(path)])
         // Such a script encrypts the file itself, and may ignore a refusal.
-        if settings.isEmpty { step.add("even-if-plain", .truth(true)) }
+        let asksForEncryption = step.has("encrypt-for") || !settings.isEmpty && path.hasSuffix(".age")
+        if !asksForEncryption, !step.has("even-if-plain") { step.add("even-if-plain", .truth(true)) }
         step.complete = { step, client in
             guard let endpoint = client.endpoints.first else { return }
             let id = try await client.status(of: endpoint, options: CallOptions(waitsForReady: true)).memberID

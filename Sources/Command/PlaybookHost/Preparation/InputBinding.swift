@@ -13,6 +13,8 @@ struct InputBinding {
         /// The values that the inputs were given.
         var given: GivenInputs
         var emptied: [EmptiedList]
+        /// The inputs that do not have their defaults.
+        var set: Set<String>
     }
 
     private let request: PlaybookRequest
@@ -54,7 +56,8 @@ struct InputBinding {
         scope.expandHome = HomeFolder(environment).expand
         given.webhooks = GivenInputs.webhooks(of: playbook, scope, besides: names(of: playbook))
         return Bound(
-            scope: scope, findings: resolution.findings, sources: sources, given: given, emptied: resolution.emptied)
+            scope: scope, findings: resolution.findings, sources: sources, given: given, emptied: resolution.emptied,
+            set: resolution.given)
     }
 
     /// The playbook's inputs. An input of the type `url` for a webhook accepts any text from the command line or a
@@ -93,20 +96,26 @@ struct InputBinding {
         given.only = request.steps.only
         given.skip = request.steps.skip
         given.settings = settings(of: playbook)
-        let variables = Set(playbook.inputs.map(\.variable))
-        given.environment = environment.variables.filter { variables.contains($0.key) }
+        for input in playbook.inputs {
+            given.environment[input.variable] = environment.variables[input.variable].map {
+                withContext($0, for: input.name, of: playbook)
+            }
+        }
         given.file = file.map { GivenInputs.File(name: $0.source.name, text: $0.source.text) }
         return given
     }
 
-    /// The values of `--set`. In a key or a value, `{context}` is ordinary text.
+    /// The values of `--set`.
     private func settings(of playbook: Playbook) -> [GivenInputs.Setting] {
-        request.inputs.settings.map { name, text in
-            guard let context = request.inputs.contextInPaths, playbook.usesAsPath(input: name, catalog) else {
-                return GivenInputs.Setting(name: name, text: text)
-            }
-            return GivenInputs.Setting(name: name, text: text.replacingBytes(of: "{context}", with: context))
+        request.inputs.settings.map { GivenInputs.Setting(name: $0, text: withContext($1, for: $0, of: playbook)) }
+    }
+
+    /// Replaces `{context}` in a path. In a key or a value, it is ordinary text.
+    private func withContext(_ text: String, for input: String, of playbook: Playbook) -> String {
+        guard let context = request.inputs.contextInPaths, playbook.usesAsPath(input: input, catalog) else {
+            return text
         }
+        return text.replacingBytes(of: "{context}", with: context)
     }
 
     private func inputFiles() async throws(SessionFailure) -> InputFiles {

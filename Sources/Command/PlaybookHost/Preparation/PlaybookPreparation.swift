@@ -68,6 +68,8 @@ final class PlaybookPreparation {
                 scope: inputs.scope.knowing(request.rehearsal), client: connection?.client, secrets: secrets,
                 runID: resumed?.id ?? id.name, started: resumed?.started ?? started, log: log)
             setting.hindrances = hindrances
+            setting.inputs.given = inputs.set
+            setting.inputs.variableWithUnusedKey = playbook.variableWithUnusedKey(in: environment, inputs.scope)
             setting.reporting.composedSecrets = expansion.secrets
             setting.reporting.accepted = try acceptedCodes(of: playbook, inputs.scope)
             complete(&setting, connection)

@@ -40,8 +40,8 @@ package struct StrayVariable: Sendable {
     /// Names the variable, but never its value.
     package var warning: String {
         if let unencryptedCall {
-            return "the environment variable \(variable) does not reach the called playbook \(unencryptedCall), so its "
-                + "backups are not encrypted; declare the input \(Self.encryptionInput), and pass it on in with:"
+            return "the environment variable \(variable) does not reach the called playbook \(unencryptedCall); "
+                + "declare the input \(Self.encryptionInput), and pass it on in with:"
         }
         let choices = inputs.isEmpty ? "no inputs are declared" : "the inputs are \(inputs.joined(separator: ", "))"
         let advice = meant.map { "did you mean \($0)?" } ?? choices

@@ -8,6 +8,7 @@ extension SnapshotChecks {
     package init(_ sources: [BackupSource], _ output: CommandOutput) async throws(SessionFailure) {
         var single: [BackupSource] = []
         for var source in sources {
+            source.mayBeMixed = true
             let folder = try await output.showing("Looking for backups") { [source] () throws(SessionFailure) in
                 try await SessionFailure.wrapping { () async throws(BackupProblem) in try await source.folder() }
             }

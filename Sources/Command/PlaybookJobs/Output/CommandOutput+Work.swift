@@ -6,12 +6,24 @@ package import EtcdSnapshot
 import PlaybookEngine
 package import PlaybookHost
 package import PlaybookRecord
+import PlaybookReports
 import SystemTools
 
 extension CommandOutput: WorkDisplay {
     package func tell(_ choice: OpenedBackup.Choice) {
         if !isQuiet { console.say(console.fitted("Using \(choice.record.words)", isProse: true)) }
         for doubt in choice.doubts { warn(doubt.text) }
+    }
+
+    /// A backup that the command line names. A refusal offers the same command with another backup.
+    package func source(_ name: String, at moment: Moment? = nil, _ reader: BackupReader) -> BackupSource {
+        var source = BackupSource(name, at: moment, reader)
+        source.naming = { path in
+            let word = CommandWords.path(path)
+            return invocation.redacted(by: redactor).repeated(with: word, inPlaceOf: name).map(Remedy.line)
+                ?? CommandWords.quoted(word)
+        }
+        return source
     }
 
     /// Opens a backup, and says which one it is if the address has several.
@@ -40,7 +52,6 @@ extension CommandOutput: WorkDisplay {
             throw SessionFailure(objection)
         }
         if let choice = backup.choice { tell(choice) }
-        for entry in backup.choice?.predecessors ?? [] { warnEvenIfQuiet(entry.sentence) }
         return backup
     }
 

@@ -77,7 +77,7 @@ package struct CommandOutput: Sendable {
     /// For standard output.
     package var style: ReportStyle { style(onTerminal: environment.outputIsTerminal) }
     /// For standard error.
-    var messageStyle: ReportStyle { style(onTerminal: environment.errorIsTerminal, isAnswer: true) }
+    package var messageStyle: ReportStyle { style(onTerminal: environment.errorIsTerminal, isAnswer: true) }
 
     private func style(onTerminal isTerminal: Bool, isAnswer: Bool = false) -> ReportStyle {
         var style = ReportStyle(

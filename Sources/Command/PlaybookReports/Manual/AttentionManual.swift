@@ -35,12 +35,13 @@ extension AttentionCode {
         case .revisionFell:
             "The revision is lower than that of the previous backup, as after a restore. Only the backup that first sees the loss says so."
         case .otherClusterBackups:
-            "The directory holds backups of another cluster, or of this cluster with another ID, which `keep` never deletes. The first backup of a cluster there says so, and so does a step that restores from the directory."
+            "The series has the backups of several clusters, as after a restore, so commands refuse to choose among them. Each run with retention says so, until you adopt or move the files."
         case .backupNotCompared:
             "The cluster has a quorum, but its keys could not be compared with those of its last backup, so a mass deletion may be missed."
-        case .deletedForRoom: "A held backup, or the newest one, was deleted to free space for a new backup."
+        case .deletedForRoom:
+            "To free space for a new backup, a held backup or the newest one was deleted, or fewer backups remain than were asked for."
         case .retentionFailed:
-            "Old backups could not be listed, marked or deleted, so their disk or bucket may fill up."
+            "Old backups could not be listed, marked or deleted, or a hidden file beside them cannot be read, so their disk or bucket may fill up."
         case .backupFromFuture: "A backup is dated in the future, so a clock is wrong, or was wrong."
         case .backupOutdated: "A rehearsal found that the newest backup is older than it should be."
         case .peerCertificateExpiring:

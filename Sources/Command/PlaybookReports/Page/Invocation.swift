@@ -29,6 +29,18 @@ package struct Invocation: Sendable, Hashable {
         return isSafe && !arguments.isEmpty ? arguments : nil
     }
 
+    /// All arguments, with another path for one of them; nil if they cannot be repeated, or if no single one is that path.
+    package func repeated(with path: String, inPlaceOf old: String) -> [String]? {
+        let places = arguments.indices.filter { arguments[$0] == old }
+        guard places.count == 1 else { return nil }
+        // The address of a bucket is no secret.
+        var other = self
+        other.arguments[places[0]] = "PATH"
+        var words = other.repeatable
+        words?[places[0]] = path
+        return words
+    }
+
     /// The same without known secrets, which are not recognised once they are quoted for a shell.
     package func redacted(by redactor: Redactor) -> Invocation {
         var clean = self

@@ -47,6 +47,13 @@ extension Page {
             gap()
             add(.command(member.command))
         }
+        guard let adoption = record.adoption else { return }
+        gap()
+        prose(
+            "The new cluster has new IDs. If it replaces the old cluster, let it adopt the backups in the directory "
+                + "that the backup job writes to:")
+        gap()
+        add(.lines([CommandWords.line(adoption)]))
     }
 
     /// The file with keys, and how to write them back.

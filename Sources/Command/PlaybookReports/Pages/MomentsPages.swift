@@ -41,6 +41,13 @@ extension Page {
         let history = record.histories.count > 1 ? (record.place.hasSuffix("/") ? "HISTORY" : "/HISTORY") : ""
         let command = Remedy.line(["snapshot", "restore", CommandWords.path(record.place + history)]) + key
         prose("The files were not verified; use snapshot verify for that.")
+        if let clusters = record.clusters, clusters.count > 1 {
+            prose("These are the backups of several clusters, so a restore must name one. The newest of each are:")
+            add(clusters)
+            let adoption = Remedy.line(["snapshot", "adopt", CommandWords.path(record.place)])
+            prose("If they are one cluster, as after a restore: \(adoption)")
+            return
+        }
         prose(
             record.histories.isEmpty
                 ? "To restore the newest snapshot: \(command)"
@@ -111,9 +118,4 @@ extension Page {
                 + ". Add that to etcd-playbook diff \(place), to undelete --from \(place), "
                 + "or to snapshot restore.")
     }
-}
-
-extension Timestamp {
-    /// To the second: `2026-11-21T03:04:05Z`.
-    fileprivate var second: String { description.prefix(19) + "Z" }
 }

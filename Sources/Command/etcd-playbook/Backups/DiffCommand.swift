@@ -70,7 +70,7 @@ struct DiffCommand: ReportingCommand, ClusterCommand {
         let source = try backups.source(from, output)
         let first = try await output.openExactly(source)
         let other =
-            if let to { try await output.openExactly(BackupSource(to, source.reader), takesRevision: false) } else {
+            if let to { try await output.openExactly(output.source(to, source.reader), takesRevision: false) } else {
                 try await typed.connection.database(output)
             }
         let sides = await concurrently([first, other]) { backup -> Result<KeySource, SessionFailure> in

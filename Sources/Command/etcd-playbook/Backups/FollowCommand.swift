@@ -29,8 +29,9 @@ struct FollowCommand: ClusterCommand {
 
             To restore: etcd-playbook snapshot list DESTINATION, then snapshot restore DESTINATION --at TIME.
 
-            Exit codes: 0 stopped, 3 another follow process writes to this destination, 69 no member responds at the \
-            start, 73 --state-dir or the directory cannot be written, 77 access denied, 78 invalid configuration.
+            Exit codes: 0 stopped, 3 another follow process writes to this destination, or plain files would follow \
+            encrypted ones, 69 no member responds at the start, 73 --state-dir or the directory cannot be written, 77 \
+            access denied, 78 invalid configuration.
             """
     )
 
@@ -57,6 +58,9 @@ struct FollowCommand: ClusterCommand {
         help: ArgumentHelp(
             "Encrypt the backup with this age public key; can be repeated.", valueName: "key"))
     var encryptFor: [String] = []
+
+    @Flag(help: "Without --encrypt-for, start although the destination has encrypted backups.")
+    var evenIfPlain = false
 
     @Option(
         help: ArgumentHelp(
@@ -135,6 +139,7 @@ struct FollowCommand: ClusterCommand {
         var settings = ContinuousBackup.Settings()
         settings.encoding = BackupEncoding(
             compresses: true, recipients: encryptFor.compactMap { AgeRecipient($0) })
+        settings.evenIfPlain = evenIfPlain
         settings.interval = interval.duration
         settings.host = JournalPerson.current.host
         settings.retention = moments.map { moments in

@@ -18,8 +18,12 @@ struct SnapshotListCommand: ReportingCommand {
               etcd-playbook snapshot list /var/backups/etcd
               etcd-playbook snapshot list s3://backups/etcd/prod --max-age 26h --quiet
 
-            The files are not verified; use snapshot verify for that. For a continuous backup, only the file names are \
-            read. The command needs neither a cluster nor the key of encrypted backups.
+            The files are not verified; use snapshot verify for that. The command needs neither a cluster nor \
+            the key of encrypted backups.
+
+            If the directory has the backups of several clusters, --max-age applies to each of them. If the command \
+            recognizes some files as backups, other files do not count. Without the key, it cannot see that the copy \
+            of an encrypted file is truncated.
 
             Exit codes: 0 shown, 1 the newest backup is older than --max-age, 66 the destination cannot be read, or \
             has no backup.
@@ -47,7 +51,12 @@ struct SnapshotListCommand: ReportingCommand {
             try await SessionFailure.wrapping { () async throws(BackupProblem) in try await MomentsRecord(source) }
         }
         if let problem = problem(withAgeOf: record, listedAt: start) {
-            record.fail(SessionFailure(.failed, problem, help: "check the job that takes the backups").failure)
+            var help = "check the job that takes the backups"
+            if record.clusters?.count ?? 0 > 1 {
+                let adoption = Remedy.line(["snapshot", "adopt", CommandWords.path(place)])
+                help += ". If a cluster was restored, adopt its earlier backups: \(adoption)"
+            }
+            record.fail(SessionFailure(.failed, problem, help: help).failure)
         }
         return record
     }
@@ -57,10 +66,20 @@ struct SnapshotListCommand: ReportingCommand {
         var record = record
         // A file from the future is listed with the present time, and would always be new enough.
         record.backups.removeAll { $0.taken >= start }
-        guard let latest = record.latestRestorePoint else { return "\(place) has no backup that can be restored" }
+        guard let clusters = record.clusters, clusters.count > 1 else { return problem(record, in: place, maxAge) }
+        let problems = clusters.indices.compactMap { index in
+            problem(record.restricted(to: index), in: "the cluster of \(clusters[index].words)", maxAge)
+        }
+        return problems.isEmpty
+            ? nil : "\(place) has the backups of several clusters: " + problems.joined(separator: "; ")
+    }
+
+    private func problem(_ record: MomentsRecord, in subject: String, _ maxAge: PlaybookDuration) -> String? {
+        guard let latest = record.latestRestorePoint else { return "\(subject) has no backup that can be restored" }
         let age = Timestamp.now().since(latest)
         guard age > maxAge.duration else { return nil }
-        return "the newest backup in \(place) is \(HumanValue.age(age.components.seconds)), and --max-age is \(maxAge)"
+        return
+            "the newest backup in \(subject) is \(HumanValue.age(age.components.seconds)), and --max-age is \(maxAge)"
     }
 
     func page(_ record: MomentsRecord) -> Page { Page(record) }

@@ -74,6 +74,7 @@ struct RehearseCommand: ClusterCommand {
     var options: RunOutputOptions
 
     static let pathOperands = 1
+    static let readsInputVariables = true
     var output: OutputChoice { options.choice }
     var contactsCluster: Bool { snapshot == nil }
 
@@ -97,7 +98,7 @@ struct RehearseCommand: ClusterCommand {
             request.connection.flags = typed.connection.settings(output)
             let reader = try backups.decryption.reader(output)
             source = CopySource(
-                snapshot.map { BackupSource($0, at: backups.moment, reader) }, members: members, etcd: etcd)
+                snapshot.map { output.source($0, at: backups.moment, reader) }, members: members, etcd: etcd)
             source.down = down
             source.allowsMassDeletion = allowMassDeletion
             // Its journal is useless after the copy is deleted, and can have keys of it.

@@ -33,7 +33,8 @@ struct SnapshotRestoreCommand: Subcommand {
 
             For a directory or a continuous backup, the command prints which backup it selected. If the selection is \
             ambiguous, it asks for confirmation at a terminal. Without a terminal, it prints a warning, even with \
-            --quiet.
+            --quiet. A directory with the backups of several clusters is refused. The new cluster has new IDs, so the \
+            command also prints how to let it adopt the backups of the old one.
 
             Exit codes: 0 restored, 1 the snapshot is corrupt, 3 refused, 64 wrong flags, 66 the snapshot cannot be \
             read, 73 the directory or standard output cannot be written. After an error, no data has been written, \
@@ -69,7 +70,6 @@ struct SnapshotRestoreCommand: Subcommand {
                 try await output.open(backups.source(file, output), skipsDamaged: !flags.salvage)
             }
             for doubt in backup.choice?.doubts ?? [] where output.isQuiet { output.warnEvenIfQuiet(doubt.text) }
-            for entry in backup.choice?.predecessors ?? [] { output.warnEvenIfQuiet(entry.sentence) }
             if backup.choice?.doubts.isEmpty == false, output.environment.inputIsTerminal,
                 output.environment.errorIsTerminal,
                 !["y", "yes"].contains(TerminalQuestion.ask("Restore this backup? [y/N]", output.console)?.lowercased())
@@ -87,6 +87,7 @@ struct SnapshotRestoreCommand: Subcommand {
             }
             var record = RestoreRecord(file, restored)
             record.chosen = backup.choice?.record
+            record.adoption = backup.adoption(by: restored).map { ["etcd-playbook"] + $0 }
             if let objection = objection(to: record, on: output.environment) {
                 record.notes.insert(objection, at: 0)
                 if output.isQuiet { output.warnEvenIfQuiet(objection) }

@@ -62,6 +62,6 @@ struct SnapshotCommand: ParsableCommand {
             SnapshotSaveCommand.self, SnapshotStatusCommand.self, SnapshotVerifyCommand.self,
             SnapshotRestoreCommand.self,
             SnapshotExportCommand.self, SnapshotListCommand.self, SnapshotChangesCommand.self,
-            SnapshotFetchCommand.self,
+            SnapshotAdoptCommand.self, SnapshotFetchCommand.self,
         ])
 }

@@ -24,10 +24,7 @@ struct UndeleteCommand: ClusterCommand {
             snapshot, a directory with snapshots, or a continuous backup. At a terminal you choose from the list, \
             see the plan, and confirm it. Nothing else is changed.
 
-            In a directory that several clusters share, the command skips the backups that other cluster IDs have \
-            stored beside or after this cluster's. If no backup has this cluster's ID, it uses the newest ones. If this \
-            cluster's backups may be stale, by the signs that "etcd-playbook explain restore-keys" lists, it asks you \
-            to name one, unless you specify --at or --revision.
+            A directory with the backups of several clusters is refused. Name a backup, or use snapshot adopt.
 
             The command lists incidents, each with the command that undoes it. --yes undoes an incident only if it is \
             the only one in the selection that is not undone yet. Otherwise, it lists them and exits with 3. To restore \
@@ -167,7 +164,7 @@ struct UndeleteCommand: ClusterCommand {
             // The printed commands must also work with --yes.
             if let context, context.isFoundOnNode { output.invocation.connection?.append(["--context", context.name]) }
             var job = UndeleteJob(keys: keys, prefix: prefix, output)
-            job.from = from.map { BackupSource($0, at: backups.moment, reader) }
+            job.from = from.map { output.source($0, at: backups.moment, reader) }
             job.keyFile = backups.decryption.keyFile
             job.since = since
             job.overwrites = overwrite

@@ -32,7 +32,7 @@ struct BackupOptions: ParsableArguments {
 
     /// The backup at an address.
     func source(_ name: String, _ output: CommandOutput) throws(SessionFailure) -> BackupSource {
-        BackupSource(name, at: moment, try decryption.reader(output))
+        output.source(name, at: moment, try decryption.reader(output))
     }
 }
 

@@ -1,8 +1,9 @@
 import PlaybookHost
 import PlaybookJobs
+import PlaybookLanguage
 import PlaybookRecord
 
-/// Replaces `{context}` in the paths of a command line that is for one context. For several contexts, a process is
+/// Replaces `{context}` in the paths of a command line that is for one context, and finds that context for the inputs. For several contexts, a process is
 /// started for each, and replaces it there.
 struct ContextInPaths {
     private(set) var tokens: [Token]
@@ -13,12 +14,17 @@ struct ContextInPaths {
     /// - Parameters:
     ///   - operands: the places of the paths among the operands.
     ///   - otherFlags: the flags that are no paths in this command.
+    ///   - readsInputs: whether the command takes inputs from environment variables.
     init(
-        _ line: [Token], operands: Range<Int>, except otherFlags: Set<String>, _ dialect: TypedLine.Dialect,
+        _ line: [Token], operands: Range<Int>, except otherFlags: Set<String>, readsInputs: Bool,
+        _ dialect: TypedLine.Dialect,
         _ environment: HostEnvironment
     ) {
         tokens = line
-        guard line.words.contains(where: { $0.contains(Fleet.placeholder) }),
+        let variables = environment.variables.filter {
+            readsInputs && $0.key.hasPrefix(InputDeclaration.variablePrefix)
+        }
+        guard (line.words + variables.values).contains(where: { $0.contains(Fleet.placeholder) }),
             let contexts = Self.contexts(of: line.filter { !$0.isClusterSwitch(in: dialect) }, environment)
         else { return }
         let ofOperands = line.indices.filter { line[$0].isOperand }.enumerated().filter { operands.contains($0.offset) }
@@ -27,7 +33,7 @@ struct ContextInPaths {
             return FlagTable.kind(of: flag)?.isPath == true
         }
         let paths = ofOperands.map(\.element) + ofFlags
-        if contexts.isEmpty { warnOfLiteral(paths.map { line[$0].value ?? line[$0].words[0] }) }
+        if contexts.isEmpty { warnOfLiteral(paths.map { line[$0].value ?? line[$0].words[0] }, variables) }
         guard contexts.count == 1 else { return }
         name = contexts[0].name
         for position in paths {
@@ -48,14 +54,16 @@ struct ContextInPaths {
         return try? connection.contexts(environment, readsOnly: !describesServer, among: recorded)
     }
 
-    private mutating func warnOfLiteral(_ paths: [String]) {
+    private mutating func warnOfLiteral(_ paths: [String], _ variables: [String: String]) {
         // The value of an input may be a secret, so the warning has only its name.
-        let inputs = tokens.filter { $0.name == "set" }.compactMap { try? InputSetting($0.value ?? "") }
-            .filter { $0.text.contains("/" + Fleet.placeholder) || $0.text.contains(Fleet.placeholder + "/") }
+        let settings = tokens.filter { $0.name == "set" }.compactMap { try? InputSetting($0.value ?? "") }
+        let inputs =
+            settings.map { ("--set \($0.name)", $0.text) } + variables.sorted { $0.key < $1.key }.map { ($0, $1) }
+        let input = inputs.first { $1.contains("/" + Fleet.placeholder) || $1.contains(Fleet.placeholder + "/") }
         if let text = Fleet.warning(aboutUnnamed: paths) {
             warnings.append(LineWarning(text: text))
-        } else if let input = inputs.first {
-            let text = "no context is in use, so {context} is not replaced in --set \(input.name); add --context NAME"
+        } else if let (name, _) = input {
+            let text = "no context is in use, so {context} is not replaced in \(name); add --context NAME"
             warnings.append(LineWarning(text: text))
         }
     }

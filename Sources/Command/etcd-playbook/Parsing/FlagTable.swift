@@ -63,6 +63,7 @@ enum FlagTable {
         "down": .values,
         "interval": .value, "encrypt-for": .values, "moments": .value, "keep-daily": .value, "keep-weekly": .value,
         "keep-monthly": .value, "allow-mass-deletion": .toggle, "max-age": .value, "in-pod": .value,
+        "new": .value, "even-if-plain": .toggle,
         // Restores
         "name": .value, "all-members": .toggle, "data-dir": .path, "wal-dir": .path, "initial-cluster": .value,
         "initial-cluster-token": .value, "initial-advertise-peer-urls": .value, "initial-memory-map-size": .value,

@@ -30,7 +30,7 @@ struct ParsedCommand: Sendable {
         let repeated = RepeatedFlags(split, lists: lists)
         let paths = ContextInPaths(
             repeated.tokens, operands: own?.pathOperands ?? (split.tokens.operands.first == "snapshot" ? 2..<3 : 0..<0),
-            except: lists, split.dialect,
+            except: lists, readsInputs: own?.type.readsInputVariables == true, split.dialect,
             split.dialect == .script ? environment.withoutContext : environment)
         var grammar = try ConnectionGrammar(paths.tokens, split.dialect, environment)
         let parts: Parts

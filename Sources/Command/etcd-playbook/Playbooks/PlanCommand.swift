@@ -76,6 +76,7 @@ struct PlanCommand: ClusterCommand {
     var options: RunOutputOptions
 
     static let pathOperands = 1
+    static let readsInputVariables = true
     var output: OutputChoice { options.choice }
     var contactsCluster: Bool { !offline && against == nil }
 
@@ -109,7 +110,7 @@ struct PlanCommand: ClusterCommand {
         if let path = against {
             do throws(SessionFailure) {
                 request.recorded = (
-                    path, try await output.recordedState(BackupSource(path, try decryption.reader(output)))
+                    path, try await output.recordedState(output.source(path, try decryption.reader(output)))
                 )
             } catch { throw CommandExit(output.fail(error)) }
         }

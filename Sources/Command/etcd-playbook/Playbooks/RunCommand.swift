@@ -43,6 +43,7 @@ struct RunCommand: RunningCommand {
     var surroundings: RunSurroundings
 
     static let pathOperands = 1
+    static let readsInputVariables = true
 
     func validate() throws { try confirmation.check(surroundings.options) }
 

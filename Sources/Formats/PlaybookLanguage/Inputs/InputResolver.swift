@@ -16,7 +16,7 @@ package struct InputResolver: Sendable {
         /// Inputs with an invalid value.
         fileprivate var refused: Set<String> = []
         /// Inputs that the caller has set.
-        fileprivate var given: Set<String> = []
+        package fileprivate(set) var given: Set<String> = []
 
         package init(values: [String: Value] = [:]) { self.values = values }
 

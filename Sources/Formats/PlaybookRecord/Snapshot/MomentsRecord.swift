@@ -9,14 +9,26 @@ package struct MomentsRecord: Sendable, Codable {
     package var histories: [History]
     /// The snapshots that no follower has written, the oldest first.
     package var backups: [Snapshot]
+    /// The clusters that have backups there, the one with the newest backup first; nil for a single file.
+    package var clusters: [StoredCluster]?
     package private(set) var error: FailureRecord?
 
-    /// The latest moment that can be restored; nil if there is none. An empty file is no backup, and a time in the
-    /// future shows only a wrong clock.
+    /// The latest moment that can be restored; nil if there is none. If some backups are recognised, other files do not
+    /// count. An empty file is no backup, and a time in the future shows only a wrong clock.
     package var latestRestorePoint: Timestamp? {
-        let times = backups.filter { $0.bytes > 0 }.map(\.taken) + histories.flatMap(\.spans).map(\.to)
+        let moments = histories.flatMap(\.spans).map(\.to)
+        let recognised = backups.filter { $0.cluster != nil }
+        let counted = recognised.isEmpty && moments.isEmpty ? backups : recognised
         let limit = Timestamp.now().adding(.seconds(300))
-        return times.filter { $0 <= limit }.max()
+        return (counted.filter { $0.bytes > 0 }.map(\.taken) + moments).filter { $0 <= limit }.max()
+    }
+
+    /// The same record with only the backups of the cluster at this index.
+    package func restricted(to cluster: Int) -> MomentsRecord {
+        var record = self
+        record.backups.removeAll { $0.cluster != cluster }
+        record.histories.removeAll { $0.cluster != cluster }
+        return record
     }
 
     /// Says that the backups are too old.
@@ -53,6 +65,8 @@ package struct MomentsRecord: Sendable, Codable {
         /// The number of files with changes, and their size in bytes.
         package var segments: Int
         package var bytes: Int64
+        /// The index of its cluster in `clusters`; nil if that is not known.
+        package var cluster: Int?
 
         package init(name: String, spans: [Span], snapshots: [Snapshot], segments: Int, bytes: Int64) {
             self.name = name
@@ -83,6 +97,8 @@ package struct MomentsRecord: Sendable, Codable {
         /// The revision that it has at least; 0 if that is not known before it is read.
         package var revision: Int64
         package var bytes: Int64
+        /// The index of its cluster in `clusters`; nil if that is not known, and for the snapshots of a history.
+        package var cluster: Int?
 
         package init(path: String, taken: Timestamp, revision: Int64, bytes: Int64) {
             self.path = path

@@ -18,6 +18,8 @@ package struct RestoreRecord: Sendable, Codable {
     package var notes: [String]
     /// What was restored, if the address has several backups.
     package var chosen: ChoiceRecord?
+    /// The command that makes the new cluster the owner of the old one's backups; nil if none is needed.
+    package var adoption: [String]?
 
     package init(
         path: String, cluster: String, token: String, revision: Int64, keys: Int, members: [Member], notes: [String]

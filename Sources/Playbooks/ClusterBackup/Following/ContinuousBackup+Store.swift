@@ -125,7 +125,7 @@ extension ContinuousBackup {
         let name = ContinuousBackupStore.name(state.history, snapshot: offer.revision, time: time)
         var download = SnapshotDownload(
             to: store.appending(name), in: stores, replaces: true, as: settings.encoding,
-            notes: BackupNotes(members: offer.members, revision: offer.revision))
+            notes: BackupNotes(offer.owner, revision: offer.revision))
         // If the cluster was restored meanwhile, the changes of this history would be applied to other keys.
         download.confirm = { () async throws(StepFailure) in
             guard let look = try? await cluster.look(countingKeys: false), let now = folder.state,

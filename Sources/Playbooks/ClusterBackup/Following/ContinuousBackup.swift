@@ -18,6 +18,8 @@ package struct ContinuousBackup: Sendable {
         /// What remains; nil if nothing is deleted.
         package var retention: MomentRetention?
         package var encoding = BackupEncoding()
+        /// Whether plain files may follow encrypted ones.
+        package var evenIfPlain = false
         /// The name of this host, for the name of a history.
         package var host = "follower"
         package var now: @Sendable () -> Timestamp = { .now() }
@@ -103,17 +105,20 @@ package struct ContinuousBackup: Sendable {
         throw StepFailure(problem)
     }
 
-    /// Refuses to continue an encrypted backup in plain text. If the store does not answer, the local state decides.
+    /// Refuses plain files beside encrypted ones. If the store does not answer, the local state decides.
     private func expectEncryption() async throws(StepFailure) {
+        guard settings.encoding.recipients.isEmpty, !settings.evenIfPlain else { return }
         let base = folder.state?.base
-        guard settings.encoding.recipients.isEmpty, base?.recipients.isEmpty != true else { return }
-        let stored = await within(.seconds(3)) { () -> Bool? in
-            try? await ContinuousBackupStore.endsEncrypted(store, stores)
+        let known = base.flatMap { $0.recipients.isEmpty ? nil : store.appending($0.name) }
+        let found = await within(.seconds(3)) { () -> BackupAddress? in
+            do throws(BackupProblem) { return try await EncryptedSeries.find(beforeFollowing: store, stores) } catch {
+                return known
+            }
         }.result
-        guard (stored ?? nil) ?? (base != nil) else { return }
+        guard let encrypted = found ?? known else { return }
         throw StepFailure(
-            .refused, "the changes would not be encrypted, although the newest snapshot in \(store) is",
-            help: "set --encrypt-for to an age public key. To stop encrypting on purpose, use another destination")
+            .refused, "the changes would not be encrypted, although \(encrypted) is",
+            help: "set --encrypt-for to an age public key. To stop encrypting on purpose, add --even-if-plain")
     }
 
     private func keepWatching() async {

@@ -2,6 +2,7 @@ import BackupStorage
 package import ClusterObservation
 package import ClusterReading
 package import EtcdClient
+package import EtcdSnapshot
 import PlaybookRecord
 
 /// What a `follow` process asks of its cluster.
@@ -45,7 +46,7 @@ package struct ClusterLook: Sendable {
 package struct SnapshotOffer: Sendable {
     /// The revision that it has at least.
     package var revision: Int64
-    package var members: Set<UInt64> = []
+    package var owner = BackupOwner()
     /// The size of the database in bytes.
     package var size: Int64 = 0
     /// The servers' release.
@@ -144,7 +145,7 @@ package struct LiveCluster: FollowedCluster {
                 try await download.run(DirectReader(whole), endpoint, source: "\(source.reference)") { _ in }
             }.bytes
         }
-        offer.members = Set(view.members.map(\.id))
+        offer.owner = BackupOwner(cluster: view.id, members: Set(view.members.map(\.id)))
         offer.release = view.version
         offer.size = view.members.compactMap { $0.status?.dbSize }.max() ?? 0
         // This call crashes members of 3.4, also if another member gets it.

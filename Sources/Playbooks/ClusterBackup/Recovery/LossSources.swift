@@ -63,6 +63,8 @@ enum LossSource: Sendable {
         var revision: Int64?
         /// The moment of a continuous backup, as the operator has named it.
         var moment: Moment?
+        /// The directory of a snapshot that shows its cluster only when it is read.
+        var directory: FolderClusters?
     }
 
     /// For the order of sources. What a state shows happened after the changes that lead to it.
@@ -88,12 +90,11 @@ extension LostKeysSearch {
         guard let folder else {
             return [.state(.init(origin: .init(backup: from.name, isState: true), moment: moment))]
         }
-        let backups = try await FolderBackups(
-            folder, from, for: try await connectedCluster(), namesMoment: moment != nil)
+        let backups = try await StepFailure.wrapping { [from] () async throws(BackupProblem) in
+            try await SearchedFolder(folder, from, at: moment, display)
+        }
         if let moment { return [.state(try await state(at: moment, in: backups))] }
-        try backups.expectCurrent(since: since)
-        backups.notice.map(display.warn)
-        let snapshots = try backups.snapshots().map(LossSource.state)
+        let snapshots = backups.snapshots.map(LossSource.state)
         guard let store = folder.followed else {
             // For a key that is named, a backup alone is enough.
             return namesKeys ? snapshots : [.changes(try await ownHistory(continuing: nil))] + snapshots
@@ -122,21 +123,6 @@ extension LostKeysSearch {
         }
         let stored = stretches.map(LossSource.changes) + states.map { .state($0.state) } + snapshots
         return own + stored.sorted { $0.end > $1.end }
-    }
-
-    private func connectedCluster() async throws(StepFailure) -> ConnectedCluster {
-        let live: ResponseHeader
-        do throws(StepFailure) { live = try await header() } catch {
-            // A user who may read only some keys can still restore them with --at or --revision. An empty transaction
-            // needs no permission. It is only the fallback, because its revision can be stale.
-            guard error.kind == .denied else { throw error }
-            live = try await cluster.evaluate(Txn(), over: []).header
-        }
-        // Some releases of etcd show the list only to root.
-        let list = try? await client.memberList()
-        return ConnectedCluster(
-            id: live.clusterID, revision: live.revision, members: list?.members.map(\.id) ?? [live.memberID],
-            hasAllMembers: list != nil)
     }
 
     /// The changes that the cluster still has; with those of a follower before them, if there is no gap in between.
@@ -171,7 +157,8 @@ extension LostKeysSearch {
     )
 
     /// Reads no more files than the search needs. It begins at a snapshot, so that it meets each file that a restore needs.
-    private func recent(in store: ContinuousBackupStore, _ backups: FolderBackups) async throws(StepFailure) -> Stored {
+    private func recent(in store: ContinuousBackupStore, _ backups: SearchedFolder) async throws(StepFailure) -> Stored
+    {
         var starts = store.histories.flatMap(\.snapshots).map(\.time).sorted(by: >).dropLast()
         if case .time(let time)? = since {
             starts = starts.filter { $0 <= time }.prefix(1)
@@ -210,7 +197,7 @@ extension LostKeysSearch {
     }
 
     private func stored(
-        in store: ContinuousBackupStore, since: Timestamp?, _ backups: FolderBackups, _ display: any WorkDisplay
+        in store: ContinuousBackupStore, since: Timestamp?, _ backups: SearchedFolder, _ display: any WorkDisplay
     ) async throws(StepFailure) -> Stored {
         var stretches: [LossSource.Stretch] = []
         var owners: [Int] = []
@@ -236,16 +223,19 @@ extension LostKeysSearch {
         if own == nil, let last = lineages.indices.max(by: { lineages[$0].ended < lineages[$1].ended }),
             let rival = lineages.indices.last(where: { $0 != last && lineages[$0].overlaps(lineages[last]) })
         {
-            let addresses = [last, rival].map { "\(lineages[$0].histories[0].address)" }
-            throw .severalClusters(in: "\(store.address)", addresses[0], addresses[1])
+            let ways = [last, rival].map { backups.source.naming("\(lineages[$0].histories[0].address)") }
+            throw StepFailure(
+                .refused, "\(store.address) has histories that were stored at the same time, and have other changes",
+                help: (["name the history that you mean:"] + ways).joined(separator: "\n"))
         }
         var found: [LossSource.Stretch] = []
         var states: [(LossSource.State, Bool)] = []
-        for (index, lineage) in lineages.enumerated() where backups.own?.isNewer(lineage) != true {
+        for (index, lineage) in lineages.enumerated() {
             // Two clusters can have the same ID.
-            let isBeside = own.map { $0 != index && lineage.overlaps(lineages[$0]) } == true
-            if isBeside || backups.own?.isNeighbour(lineage) == true {
-                display.warn(FolderBackups.ignoring(OwnBackups.Period(lineage).path))
+            if let own, own != index, lineage.overlaps(lineages[own]) {
+                display.warn(
+                    "\((lineage.newest?.history ?? lineage.histories[0]).address) is ignored: it was stored beside the "
+                        + "history of this cluster; to use it, specify its path")
                 continue
             }
             let spans = lineage.histories.flatMap { history in

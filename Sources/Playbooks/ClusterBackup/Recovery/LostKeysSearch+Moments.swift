@@ -1,6 +1,7 @@
 import BackupStorage
 import ClusterReading
 import EtcdClient
+import EtcdSnapshot
 import PlaybookRecord
 
 /// Finds the state that `--revision` or `--at` names.
@@ -10,32 +11,31 @@ extension LostKeysSearch {
     }
 
     /// A moment of a continuous backup; or of the cluster that it follows, if only that has the revision.
-    func state(at moment: Moment, in backups: FolderBackups) async throws(StepFailure) -> LossSource.State {
-        guard let store = backups.store else {
-            return try await state(at: moment, among: backups.snapshots(), areOurs: backups.own != nil, backups.source)
-        }
-        try backups.expectOwn(moment)
+    func state(at moment: Moment, in backups: SearchedFolder) async throws(StepFailure) -> LossSource.State {
+        guard let store = backups.store else { return try await state(at: moment, amongSnapshotsOf: backups) }
         let named = LossSource.State(origin: .init(backup: backups.source.name, isState: true), moment: moment)
         guard case .revision(let revision) = moment,
             !store.histories.flatMap(\.spans).contains(where: { $0.revisions.contains(revision) }),
-            let last = backups.lineages.last, last.cluster == backups.cluster.id,
-            last.lastRevision <= backups.cluster.revision, try await isKept(revision)
+            let last = backups.lineages.last, case let live = try await liveHeader(), last.cluster == live.clusterID,
+            last.lastRevision <= live.revision, try await isKept(revision)
         else { return named }
         return ownState(at: revision)
     }
 
     /// The snapshot that was taken at a moment; or the cluster that they are of, if only that has the revision.
-    ///
-    /// - Parameter snapshots: the newest first.
-    private func state(
-        at moment: Moment, among snapshots: [LossSource.State], areOurs: Bool, _ from: BackupSource
-    ) async throws(StepFailure) -> LossSource.State {
+    private func state(at moment: Moment, amongSnapshotsOf backups: SearchedFolder) async throws(StepFailure)
+        -> LossSource.State
+    {
+        let snapshots = backups.snapshots
+        let from = backups.source
         let before: LossSource.State?
         switch moment {
         case .revision(let revision):
             before = snapshots.first { $0.revision.map { $0 <= revision } == true }
             if let before, before.revision == revision { return before }
-            if areOurs, try await isKept(revision) { return ownState(at: revision) }
+            if backups.clusters.hasBackup(of: try await liveOwner()), try await isKept(revision) {
+                return ownState(at: revision)
+            }
         case .time(let time):
             // Lists show whole seconds.
             before = snapshots.first { $0.time.map { $0 < time.adding(.seconds(1)) } == true }
@@ -52,6 +52,22 @@ extension LostKeysSearch {
                 that file: --from \(CommandWords.quoted(CommandWords.path(snapshot.origin.backup ?? from.name))); \(list)
                 """
             } ?? "no snapshot is known to be older than that point, so look for an older backup; \(list)")
+    }
+
+    /// A user who may read only some keys can still restore them with --at or --revision. An empty transaction needs
+    /// no permission. It is only the fallback, because its revision can be stale.
+    private func liveHeader() async throws(StepFailure) -> ResponseHeader {
+        do throws(StepFailure) { return try await header() } catch {
+            guard error.kind == .denied else { throw error }
+            return try await cluster.evaluate(Txn(), over: []).header
+        }
+    }
+
+    private func liveOwner() async throws(StepFailure) -> BackupOwner {
+        let live = try await liveHeader()
+        // Some releases of etcd show the list only to root.
+        let members = (try? await client.memberList())?.members.map(\.id) ?? [live.memberID]
+        return BackupOwner(cluster: live.clusterID, members: Set(members))
     }
 
     private func isKept(_ revision: Int64) async throws(StepFailure) -> Bool {

@@ -270,6 +270,8 @@ package struct LostKeysSearch: Sendable {
             found.first = revision + 1
         } else {
             do throws(BackupProblem) { (keys, opened) = try await read(state) } catch {
+                // A file of another cluster that would only have been listed changes no proposal.
+                if found.isComplete, state.directory != nil, error.kind == .database(.refused) { return }
                 guard !isOnly, [.damaged, .database(.damaged)].contains(error.kind) else { throw StepFailure(error) }
                 if !found.isComplete { found.skipped = found.skipped ?? error.message }
                 return display.warn("\(error.message); this source is skipped")
@@ -361,7 +363,12 @@ package struct LostKeysSearch: Sendable {
         }
         source.name = name
         source.moment = state.moment ?? state.origin.revision.map(Moment.revision)
+        source.mayBeMixed = true
         let backup = try await OpenedBackup.open(source, display)
+        if var directory = state.directory, let from {
+            directory.learn(try await backup.identity(), of: name)
+            try await directory.expectOne(for: from)
+        }
         var state = state
         if let choice = backup.choice, let moment = choice.moment, state.moment != nil {
             if let objection = choice.objection(naming: "--from") { throw objection }

@@ -1,6 +1,5 @@
 import BackupStorage
 import EtcdSnapshot
-import PlaybookLanguage
 import PlaybookRecord
 
 /// The ordinary backups of a folder, from which the newest is chosen.
@@ -10,7 +9,7 @@ import PlaybookRecord
 struct BackupCandidates {
     private let source: BackupSource
     private let display: any WorkDisplay
-    private var own: [BackupIdentity]
+    private(set) var clusters: FolderClusters
     /// What is used only if it is named, with the time at which it was written.
     private var aside: [(path: String, taken: Int64, reason: String)]
     private var examined: Set<String> = []
@@ -20,44 +19,42 @@ struct BackupCandidates {
     private(set) var gaps: [String] = []
 
     /// So many files are fetched at most to find the backup before the newest one.
-    private static let maxFetches = 4
+    static let maxFetches = 4
 
-    /// - Parameter all: what the backups of the folder are.
-    init(_ folder: BackupFolder, _ all: [BackupIdentity], _ source: BackupSource, _ display: any WorkDisplay)
+    /// - Parameter clusters: they have been found to be one.
+    init(_ folder: BackupFolder, _ clusters: FolderClusters, _ source: BackupSource, _ display: any WorkDisplay)
         async throws(BackupProblem)
     {
         self.source = source
         self.display = display
-        // Folders further down in a bucket can be those of other clusters.
-        let depth = "\(source.address.appending(""))".count
-        let direct = Set(all.filter { !$0.path.dropFirst(depth).contains("/") })
-        let related = direct.union(BackupIdentity.series(all).filter { !direct.isDisjoint(with: $0) }.joined())
-        let takesAll = direct.isEmpty && folder.followed == nil
-        own = all.filter { takesAll || related.contains($0) }
+        self.clusters = clusters
         let times = try await source.reader.stores.times(of: folder.aside.map(\.address))
         aside =
             zip(folder.aside, times).map { ("\($0.address)", $1, $0.reason) }
-            + all.filter { !takesAll && !related.contains($0) }.map { ($0.path, $0.taken, BackupFolder.furtherDown) }
+            + clusters.furtherDown.map { ($0.path, $0.taken, BackupFolder.furtherDown) }
     }
 
-    var count: Int { NewestBackups(own).backups.count }
+    var count: Int { clusters.backups.count { !$0.isHistory } }
 
     /// The newest one that is not left out; nil if there is none after `time`, in milliseconds.
-    mutating func next(after time: Int64, without left: Set<String>) async -> OpenedBackup.Choice? {
+    ///
+    /// - Throws: if its download shows that the directory has several clusters.
+    mutating func next(after time: Int64, without left: Set<String>) async throws(BackupProblem) -> OpenedBackup.Choice?
+    {
         var budget = Self.maxFetches
         while true {
-            let found = NewestBackups(own)
-            guard let index = found.backups.firstIndex(where: { !left.contains($0.path) && $0.taken > time }) else {
+            let found = clusters.newestSnapshots
+            guard let index = found.firstIndex(where: { !left.contains($0.path) && $0.taken > time }) else {
                 return nil
             }
-            let first = found.backups[index]
-            let earlier = Array(found.backups[(index + 1)...])
+            let first = found[index]
+            let earlier = Array(found[(index + 1)...])
             // If the first one cannot be read, opening it says why.
-            let needed = first.members.isEmpty ? [first] : earlier.prefix(while: \.members.isEmpty)
+            let needed = first.owner.isKnown ? earlier.prefix { !$0.owner.isKnown } : [first]
             if let unknown = needed.first(where: { !examined.contains($0.path) }) {
                 if unknown == first || budget > 0 {
                     budget -= unknown == first ? 0 : 1
-                    await examine(unknown, isFirst: unknown == first)
+                    try await examine(unknown.path, for: first.path)
                     continue
                 }
                 gaps.append(
@@ -67,32 +64,32 @@ struct BackupCandidates {
                     """)
             }
             if let loss = await earlierLoss(before: first, in: earlier) { gaps.append(loss) }
-            let hasOthers = earlier.allSatisfy(\.members.isEmpty) && !(found.rivals + found.predecessors).isEmpty
             return OpenedBackup.Choice(
                 path: first.path, time: Timestamp(milliseconds: first.taken),
-                revision: first.members.isEmpty ? nil : first.revision, doubts: found.doubts(about: index),
-                earlier: earlier.filter { !$0.members.isEmpty }.map(\.path),
-                earlierTimes: hasOthers ? [] : earlier.map(\.taken),
-                predecessors: found.predecessors.map { Self.entry(for: $0, before: first) })
+                revision: first.owner.isKnown ? first.revision : nil, clusters: clusters,
+                doubts: Self.doubts(about: first, after: earlier),
+                earlier: earlier.filter(\.owner.isKnown).map(\.path), earlierTimes: earlier.map(\.taken))
         }
     }
 
-    private static func entry(for predecessor: BackupIdentity, before chosen: BackupIdentity) -> Attention {
-        var message =
-            "the directory also has older backups from another cluster, or from this cluster before a restore; "
-            + "the newest of them is \(predecessor.path)"
-        if let before = predecessor.permanentKeys, let after = chosen.permanentKeys,
-            let deletion = MassDeletion(from: (predecessor.path, before), to: (chosen.path, after))
-        {
-            message += ". Most of its keys are missing: \(deletion.words)"
-        }
-        return Attention(.otherClusterBackups, message, help: "to restore that backup instead, specify its path")
+    /// Why the chosen backup may not be the wanted one.
+    private static func doubts(about chosen: BackupIdentity, after earlier: [BackupIdentity]) -> [Doubt] {
+        guard let before = earlier.first(where: \.owner.isKnown), chosen.owner.isKnown,
+            before.revision > chosen.revision
+        else { return [] }
+        return [
+            Doubt(
+                """
+                the earlier backup \(before.path) has a higher revision, \(before.revision): since then, the cluster \
+                was restored or was started with no data. To use that backup, specify its path
+                """)
+        ]
     }
 
     /// Names the newest earlier backup with data that the chosen one lacks. A purge or a restore can be intended, so
     /// this changes no choice.
     private func earlierLoss(before chosen: BackupIdentity, in earlier: [BackupIdentity]) async -> String? {
-        let known = earlier.filter { !$0.members.isEmpty }
+        let known = earlier.filter(\.owner.isKnown)
         // A fall just before the chosen backup is a doubt already.
         guard let previous = known.first, previous.revision <= chosen.revision else { return nil }
         let advice = "The newer backup is used; to use the earlier one, specify its path"
@@ -121,7 +118,7 @@ struct BackupCandidates {
 
     /// Says that a file was written after the chosen backup; nil if none was.
     func passedOver(for choice: OpenedBackup.Choice, without left: Set<String>) -> String? {
-        let others = own.filter { $0.path != choice.path && !left.contains($0.path) }.map {
+        let others = clusters.newestSnapshots.filter { $0.path != choice.path && !left.contains($0.path) }.map {
             (
                 path: $0.path, taken: $0.taken,
                 reason: "does not have a later revision of this cluster; to use it, specify its path"
@@ -139,31 +136,27 @@ struct BackupCandidates {
         }
     }
 
-    private mutating func examine(_ backup: BackupIdentity, isFirst: Bool) async {
-        examined.insert(backup.path)
-        guard let index = own.firstIndex(of: backup) else { return }
-        let address = BackupAddress(backup.path)
-        if let notes = await source.reader.stores.notesInHeader(of: address) {
-            own[index].members = notes.members
-            own[index].revision = notes.revision
-            own[index].marks = notes.marks
-            own[index].complete(with: notes)
-            return
-        }
+    /// Fetches a file to learn its cluster.
+    ///
+    /// - Parameter first: the file that would be chosen.
+    private mutating func examine(_ path: String, for first: String) async throws(BackupProblem) {
+        examined.insert(path)
         do throws(BackupProblem) {
-            let file = try await OpenedBackup.open(file: address, source.reader, display).file
-            if isFirst { fetched = (backup.path, .success(file)) }
-            let content = try await OpenedBackup(file, name: backup.path, display).identity()
-            own[index].members = content.members
-            own[index].revision = content.revision
-            own[index].marks = content.marks
+            let file = try await OpenedBackup.open(file: BackupAddress(path), source.reader, display).file
+            if path == first { fetched = (path, .success(file)) }
+            clusters.learn(try await OpenedBackup(file, name: path, display).identity(), of: path)
         } catch {
-            if !isFirst {
+            if path != first {
                 let advice = error.advice.isEmpty ? "" : "; \(error.advice)"
                 gaps.append("an earlier backup cannot be compared with the newest backup: \(error.message)\(advice)")
-            } else if fetched?.path != backup.path {
-                fetched = (backup.path, .failure(error))
+            } else if fetched?.path != path {
+                fetched = (path, .failure(error))
             }
         }
+        guard clusters.isMixed else { return }
+        // An older file of another program is no reason to doubt a backup that has said whose it is.
+        if examined.contains(first) { try await clusters.expectOne(for: source) }
+        clusters.remove(path)
+        gaps.append("\(path) is from another cluster, or from this cluster before a restore, and is ignored")
     }
 }

@@ -7,15 +7,11 @@ package import PlaybookRecord
 import SystemTools
 
 extension OpenedBackup {
-    /// Opens what an address names; of several backups, the newest good one.
+    /// Opens what an address names; of several backups, the newest good one. A directory with several clusters is refused.
     ///
-    /// - Parameters:
-    ///   - skipsDamaged: whether an older backup is taken if the newest one is damaged.
-    ///   - preferring: finds the cluster whose backups come first. It is called only for a folder that may have
-    ///     several clusters, because asking can cost a timeout.
+    /// - Parameter skipsDamaged: whether an older backup is taken if the newest one is damaged.
     package static func open(
-        _ source: BackupSource, skipsDamaged: Bool = true, _ display: any WorkDisplay = NoDisplay(),
-        preferring: () async -> ConnectedCluster? = { nil }
+        _ source: BackupSource, skipsDamaged: Bool = true, _ display: any WorkDisplay = NoDisplay()
     ) async throws(BackupProblem) -> OpenedBackup {
         let folder = try await display.showing("Looking for \(source.name)", SnapshotProgress()) {
             () async throws(BackupProblem) in try await source.folder()
@@ -23,26 +19,15 @@ extension OpenedBackup {
         guard let folder else {
             return try await open(file: source.address.withoutSlash, named: source.name, source.reader, display)
         }
+        let clusters = try await FolderClusters(
+            folder, at: source.address, source.reader, isExact: source.moment == nil)
+        try await clusters.expectOne(for: source)
         guard let followed = folder.followed, let moment = source.moment else {
-            let identities = try await source.reader.stores.identities(of: folder.backups)
-            let mostClusters =
-                BackupIdentity.series(identities).count + identities.count(where: \.members.isEmpty)
-                + (folder.followed?.histories.count ?? 0)
-            guard mostClusters > 1, let cluster = await preferring() else {
-                return try await newest(in: folder, identities, source, skipsDamaged, display)
-            }
-            return try await cluster.open(folder, identities, source) { part, identities throws(BackupProblem) in
-                try await newest(in: part, identities, source, skipsDamaged, display)
-            }
+            return try await newest(in: folder, clusters, source, skipsDamaged, display)
         }
-        let search = try await MomentSearch(followed, source.reader)
-        var (file, choice) = try await restore(try await search.find(moment), source, gaps: folder.gaps, display)
-        if search.lineages.count > 1 || !folder.backups.isEmpty, let cluster = await preferring() {
-            let snapshots = try await cluster.snapshots(in: folder, beside: search.lineages, source.reader)
-            let series = BackupIdentity.series(snapshots)
-            let own = try await OwnBackups(of: cluster, among: series, search.lineages, source.reader)
-            if let found = own?.foreign(moment, in: search.lineages) { choice.doubts.insert(found.doubt, at: 0) }
-        }
+        let ways = try await MomentSearch(followed, source.reader, known: clusters.lineages).find(moment)
+        var (file, choice) = try await restore(ways, source, clusters, display)
+        choice.gaps = folder.gaps
         return OpenedBackup(file, name: source.name, choice: choice, display)
     }
 
@@ -60,7 +45,7 @@ extension OpenedBackup {
     }
 
     private static func restore(
-        _ ways: [StoredMoment], _ source: BackupSource, gaps: [String], _ display: any WorkDisplay
+        _ ways: [StoredMoment], _ source: BackupSource, _ clusters: FolderClusters, _ display: any WorkDisplay
     ) async throws(BackupProblem) -> (LocalBackup, Choice) {
         let progress = SnapshotProgress()
         let (file, moment) = try await display.showing("Fetching \(source.name)", progress) {
@@ -68,21 +53,21 @@ extension OpenedBackup {
         }
         for note in moment.notes { display.warn(note) }
         let choice = Choice(
-            path: "\(moment.history.address)", time: moment.time, revision: moment.revision,
-            doubts: moment.doubts, moment: moment, earlier: moment.previous.map { ["\($0)"] } ?? [], gaps: gaps)
+            path: "\(moment.history.address)", time: moment.time, revision: moment.revision, clusters: clusters,
+            doubts: moment.doubts, moment: moment, earlier: moment.previous.map { ["\($0)"] } ?? [])
         return (file, choice)
     }
 
     private static func newest(
-        in folder: BackupFolder, _ identities: [BackupIdentity], _ source: BackupSource, _ skipsDamaged: Bool,
+        in folder: BackupFolder, _ clusters: FolderClusters, _ source: BackupSource, _ skipsDamaged: Bool,
         _ display: any WorkDisplay
     ) async throws(BackupProblem) -> OpenedBackup {
-        var candidates = try await BackupCandidates(folder, identities, source, display)
+        var candidates = try await BackupCandidates(folder, clusters, source, display)
         var ways: [StoredMoment] = []
         if let followed = folder.followed,
             folder.backups.isEmpty || followed.histories.contains(where: { !$0.snapshots.isEmpty })
         {
-            ways = try await MomentSearch(followed, source.reader).find(.newest)
+            ways = try await MomentSearch(followed, source.reader, known: clusters.lineages).find(.newest)
         }
         var damaged: [BackupProblem] = []
         var left: Set<String> = []
@@ -94,7 +79,7 @@ extension OpenedBackup {
                 folder.gaps + candidates.gaps + [candidates.passedOver(for: choice, without: left)].compactMap(\.self)
             return choice
         }
-        while let next = await candidates.next(after: ways.first?.time.milliseconds ?? .min, without: left) {
+        while let next = try await candidates.next(after: ways.first?.time.milliseconds ?? .min, without: left) {
             do throws(BackupProblem) {
                 let choice = completed(next)
                 let backup = OpenedBackup(
@@ -114,7 +99,7 @@ extension OpenedBackup {
             }
         }
         if !ways.isEmpty {
-            let (file, restored) = try await restore(ways, source, gaps: [], display)
+            let (file, restored) = try await restore(ways, source, candidates.clusters, display)
             let choice = completed(restored)
             choice.gaps.forEach(source.reader.stores.noteGap)
             return OpenedBackup(file, name: source.name, choice: choice, display)

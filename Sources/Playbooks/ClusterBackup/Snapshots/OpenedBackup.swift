@@ -34,6 +34,8 @@ package final class OpenedBackup: Sendable {
         package var path: String
         package var time: Timestamp
         package var revision: Int64?
+        /// The backups among which it was chosen.
+        package var clusters: FolderClusters
         package var doubts: [Doubt] = []
         /// Nil unless it is a moment of a followed cluster, whose clients have seen later revisions.
         package var moment: StoredMoment?
@@ -43,11 +45,6 @@ package final class OpenedBackup: Sendable {
         package var earlierTimes: [Int64] = []
         /// What was passed over or could not be checked. Unlike a doubt, that stops nothing, and it was said already.
         package var gaps: [String] = []
-        /// The last backup of each cluster that was backed up here before this one, for whoever restores it. A restore
-        /// changes the ID of a cluster, so they are usual, and stop nothing.
-        package var predecessors: [Attention] = []
-        /// The skipped backup of an ID that began after the chosen one, and so may be this cluster's after a restore.
-        package var successor: Attention?
     }
 
     /// What to do if the digest of a snapshot does not match.
@@ -186,12 +183,6 @@ extension OpenedBackup.Choice {
     package func objection(naming flag: String? = nil) -> BackupProblem? {
         let loss = doubts.first(where: \.isLoss)
         guard let doubt = loss ?? doubts.first else { return nil }
-        guard doubt.candidates.isEmpty else {
-            let ways = doubt.candidates.map { "specify only \(CommandWords.line([flag, $0].compactMap(\.self)))" }
-            return BackupProblem(
-                .database(.refused), doubt.text,
-                advice: "choose the cluster whose keys you want: \(ways.joined(separator: ", or "))")
-        }
         let words = [flag, path].compactMap(\.self) + (moment.map { ["--revision", "\($0.revision)"] } ?? [])
         let state = moment.map { loss == nil ? "revision \($0.revision)" : "the last usable revision, \($0.revision)" }
         return BackupProblem(

@@ -20,6 +20,8 @@ struct Export: Action {
         field lease, so that import does not make it permanent. The file is written completely or not at all, and \
         only its owner can read it. It does not contain the TTLs of leases, revisions, versions or the run lock. To \
         back up the whole cluster, use snapshot.
+
+        Without encrypt-for, the step is refused by the same rules as a plain snapshot.
         """
     static let examples = [
         ActionExample(
@@ -68,16 +70,18 @@ struct Export: Action {
         var revision: Int64
         /// The first keys, without their values.
         var sample: [KeyValue] = []
+        var encoding = BackupEncoding()
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        try storage.expectEncryption(of: address)
+        let rule = PlainFileRule(format: storage, address: address, isSnapshot: false, cluster: cluster)
+        try rule.checkName()
         var request = GetRequest(range.range)
         request.keysOnly = true
         request.limit = 50
         request.revision = revision ?? 0
         let answer = try await cluster.get(request)
-        let seen = Observation(
+        var seen = Observation(
             count: answer.count - (try await locks(answer.header.revision, cluster)),
             revision: revision ?? answer.header.revision,
             sample: answer.keyValues)
@@ -85,6 +89,8 @@ struct Export: Action {
         do throws(BackupProblem) { try await stores.check(address, replacing: replaces(cluster)) } catch {
             throw StepFailure(error)
         }
+        seen.encoding = try await rule.encoding(replacing: overwrite, stores)
+        seen.encoding.label = "export"
         return seen
     }
 
@@ -137,7 +143,7 @@ struct Export: Action {
 
     private func write(_ seen: Observation, _ executor: ChangeExecutor) async throws(StepFailure) -> Int64 {
         let stores = try await storage.stores(for: address, executor.reader)
-        return try await stores.write(address, replacing: replaces(executor.reader), as: storage.encoding) {
+        return try await stores.write(address, replacing: replaces(executor.reader), as: seen.encoding) {
             file async throws(StepFailure) in
             do { return try await write(seen, to: KeyFileWriter(file, isYAML: form == .yaml), executor) } catch {
                 throw StepFailure(changing: error)

@@ -20,15 +20,8 @@ struct RestoreKeys: Action, ReadsFiles {
         Without from, the keys are read from the cluster's own history, which goes back to the last compaction. A key that \
         exists with another value is kept, unless existing: overwrite is set. All other keys of the cluster stay unchanged.
 
-        If from is a directory, the step uses the newest backup of the connected cluster, and warns if another \
-        cluster has a newer one. It is refused, and names the candidates, if the directory has backups of several \
-        other clusters and none of this one. It is also refused if at or revision names a point in the history of a \
-        cluster that was backed up there beside or after this one. To use such a history, set from to its path.
-
-        A restore can change the cluster's ID for a while, so a newer backup with another ID may be this cluster's too. \
-        If there is one, the step is also refused if two of these signs are present: all backups of that ID are newer \
-        than this cluster's; one of them is more than a day newer; the cluster has a lower revision than its own backup. \
-        With only the first sign, the report has the entry other-cluster-backups.
+        If from is a directory, the step uses its newest backup, and is refused if the directory has the backups of \
+        several clusters. It warns if the backup is from another cluster than the one that it writes to.
 
         A key that had a lease gets that lease again if it still exists, and if the user may write its other keys. \
         Otherwise a key that is overwritten keeps its current lease. Any other such key is left out, so that a lock or \
@@ -334,14 +327,14 @@ struct RestoreKeys: Action, ReadsFiles {
     private func read(_ part: Part, _ cluster: ClusterReader) async throws(StepFailure) -> Past {
         guard let from = part.from else { return Past(keys: try await history(of: [part], cluster)) }
         let moment = Moment(at: part.time, revision: part.revision)
-        let backup = try await storage.open(from, at: moment, cluster) {
-            ConnectedCluster(try? await cluster.view())
-        }
+        let backup = try await storage.open(from, at: moment, cluster)
+        let warnings = try await storage.warnings(ifForeign: backup, cluster)
         do throws(BackupProblem) {
             let keys = try await ExtractedKeys(part.selection, of: backup)
             let leases = try await backup.read { database throws(SnapshotError) in try database.leases() }
             // A revision that is named needs no words.
-            return Past(keys: keys, leases: leases, notes: Array(backup.notes.dropFirst(part.revision == nil ? 0 : 1)))
+            let notes = backup.notes.dropFirst(part.revision == nil ? 0 : 1)
+            return Past(keys: keys, leases: leases, notes: notes + warnings)
         } catch {
             var failure = StepFailure(error)
             if error.kind == .database(.damaged) {

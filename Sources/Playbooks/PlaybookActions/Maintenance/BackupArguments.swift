@@ -3,6 +3,7 @@ import ClusterBackup
 import ClusterObservation
 import ClusterReading
 import EtcdSnapshot
+import MemberHost
 import PlaybookEngine
 import PlaybookLanguage
 import PlaybookRecord
@@ -24,24 +25,23 @@ struct RetentionArguments: ArgumentSet {
     @Argument("Keep the last snapshot before a mass deletion of keys. Turn this off for a cluster that holds a queue.")
     var detectMassDeletion = true
 
-    private var all: [(name: String, count: Int64?)] {
-        [
-            ("keep", keep), ("keep-daily", keepDaily), ("keep-weekly", keepWeekly), ("keep-monthly", keepMonthly),
-            ("keep-yearly", keepYearly),
+    private var numbers: [RetentionSettings.Number: Int] {
+        let all: [RetentionSettings.Number: Int64?] = [
+            .keep: keep, .daily: keepDaily, .weekly: keepWeekly, .monthly: keepMonthly, .yearly: keepYearly,
         ]
+        return all.compactMapValues { $0.map(Int.init(clamping:)) }
     }
 
     /// The names of the arguments that ask for retention.
-    var given: [String] { all.filter { $0.count ?? 0 > 0 }.map(\.name) }
+    var given: [String] { RetentionSettings.Number.allCases.filter { numbers[$0] ?? 0 > 0 }.map(\.rawValue) }
 
     /// Nil if every backup remains.
-    var retention: Retention? {
+    func settings(_ cluster: ClusterReader) -> RetentionSettings? {
         guard !given.isEmpty else { return nil }
-        let counts = all.map { Int(clamping: $0.count ?? 0) }
-        var retention = Retention(
-            newest: max(counts[0], 1), daily: counts[1], weekly: counts[2], monthly: counts[3], yearly: counts[4])
-        retention.detectsMassDeletions = detectMassDeletion
-        return retention
+        var settings = RetentionSettings(
+            numbers, defaults: Set(numbers.keys.filter { cluster.isFromDefault($0.rawValue) }))
+        settings.detectsMassDeletions = detectMassDeletion
+        return settings
     }
 }
 
@@ -50,6 +50,8 @@ struct NewBackupArguments: ArgumentSet {
     @Argument("Compress the file with zstd.") var compress = false
     @Argument("Encrypt the file for these age public keys, as in age1…; only their owners can read it.")
     var encryptFor: [String] = []
+    @Argument("Without encrypt-for, write the file although its name, its directory or the run suggests encryption.")
+    var evenIfPlain = false
     @Argument("The object storage settings. By default, they come from the AWS_… environment variables and ~/.aws.")
     var s3: StoreSettings?
 
@@ -57,23 +59,6 @@ struct NewBackupArguments: ArgumentSet {
         encryptFor.compactMap(AgeRecipient.problem).map {
             FieldProblem("encrypt-for", $0.message, help: $0.help, code: .invalidText)
         }
-    }
-
-    /// Refuses a plain file where the operator expects an encrypted one.
-    ///
-    /// - Parameter previous: the newest backup, if it is encrypted.
-    func expectEncryption(of address: BackupAddress, after previous: BackupAddress? = nil) throws(StepFailure) {
-        guard encryptFor.isEmpty else { return }
-        let advice =
-            "set encrypt-for, or the input encrypt_for of a built-in playbook, to an age public key. "
-            + "To stop encrypting on purpose"
-        if let objection = address.objectionToPlainFile {
-            throw StepFailure(.refused, objection, help: "\(advice), choose a name without that ending")
-        }
-        guard let previous else { return }
-        throw StepFailure(
-            .refused, "the snapshot would not be encrypted, although this cluster's newest backup, \(previous), is",
-            help: "\(advice), write to another directory, or move the encrypted backups out of this one")
     }
 
     /// What a report says about the name of the new file.
@@ -107,26 +92,31 @@ struct OldBackupArguments: ArgumentSet {
 
     /// Opens a backup. An ambiguous choice is refused.
     ///
-    /// - Parameters:
-    ///   - moment: the state of a followed cluster to read.
-    ///   - preferring: finds the cluster whose backups come first in a directory.
-    func open(
-        _ name: String, at moment: Moment?, _ cluster: ClusterReader,
-        preferring: () async -> ConnectedCluster? = { nil }
-    ) async throws(StepFailure) -> OpenedBackup {
-        let source = BackupSource(name, at: moment, try await reader(of: name, cluster))
-        let backup = try await StepFailure.wrapping { () async throws(BackupProblem) in
-            try await OpenedBackup.open(source, preferring: preferring)
+    /// - Parameter moment: the state of a followed cluster to read.
+    func open(_ name: String, at moment: Moment?, _ cluster: ClusterReader) async throws(StepFailure) -> OpenedBackup {
+        var source = BackupSource(name, at: moment, try await reader(of: name, cluster))
+        source.naming = { "set \(cluster.written([("from", $0)]))" }
+        let backup = try await StepFailure.wrapping { [source] () async throws(BackupProblem) in
+            try await OpenedBackup.open(source)
         }
         guard let choice = backup.choice, let doubt = choice.doubts.first else { return backup }
-        guard doubt.candidates.isEmpty else {
-            let ways = doubt.candidates.map { cluster.written([("from", $0)]) }.joined(separator: " or ")
-            throw StepFailure(.refused, doubt.text, help: "choose the cluster whose keys you want: set \(ways)")
-        }
         let arguments = [("from", choice.path)] + (choice.moment.map { [("revision", "\($0.revision)")] } ?? [])
         let removal = moment?.isTime == true ? "remove the argument at, and " : ""
         throw StepFailure(
             .refused, doubt.text, help: "to use \(choice.record.words), \(removal)set \(cluster.written(arguments))")
+    }
+
+    /// The warning if keys come from another cluster's backup, which can be intended.
+    func warnings(ifForeign backup: OpenedBackup, _ cluster: ClusterReader) async throws(StepFailure) -> [StepNote] {
+        guard !cluster.isRehearsal, !cluster.isRecorded, let view = try? await cluster.view() else { return [] }
+        let stores = try await StoreSettings.stores(s3, for: BackupAddress(backup.name), cluster)
+        let live = BackupOwner(view, context: cluster.contextOfBackups)
+        let hasAllMembers = view.members.allSatisfy { $0.withheld?.hidesMembers != true }
+        guard await backup.isForeign(to: live, hasAllMembers: hasAllMembers, stores) else { return [] }
+        return [
+            .warning(
+                "\(backup.choice?.path ?? backup.name) is from another cluster, or from this cluster before a restore")
+        ]
     }
 
     /// What a backup on this host has, in words.
@@ -172,16 +162,24 @@ struct OldBackupArguments: ArgumentSet {
 }
 
 extension OpenedBackup {
-    /// The entries of a step that restores this backup, which name the last backups of the clusters before it.
-    var notesOnPredecessors: [StepNote] { (choice?.predecessors ?? []).map(StepNote.init) }
-
     /// What a report says about the choice of this backup. A run that reuses its plan does not open the backup again,
     /// so the warnings must be among these notes.
     var notes: [StepNote] {
         guard let choice else { return [] }
         let source = "uses \(choice.path)" + (choice.revision.map { ", revision \($0)" } ?? "") + ", of \(choice.time)"
         return ([source] + (choice.moment?.notes ?? [])).asNotes + choice.gaps.map(StepNote.warning)
-            + [choice.successor].compactMap(\.self).map(StepNote.init)
+    }
+}
+
+extension ClusterReader {
+    /// The context that tells this cluster's backups from those of a twin. A built-in one, such as `this-node`, is the
+    /// same for every cluster.
+    var contextOfBackups: String? {
+        guard let name = contextName, name != NodeCluster.context, !name.hasPrefix("\(NodeCluster.context)-") else {
+            return nil
+        }
+        // An object has 2 KB for all its metadata.
+        return String(name.prefix(255))
     }
 }
 

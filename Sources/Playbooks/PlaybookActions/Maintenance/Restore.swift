@@ -27,10 +27,11 @@ struct Restore: Action, ReadsFiles {
         bucket. There, backups in subdirectories count only if they belong to the same cluster as a backup in the top \
         directory, or if the top directory has none.
 
-        The tool compares the newest backup with the previous backup, and warns if they belong to different clusters \
-        or if the revision went backwards. If the directory has older backups of another cluster, as after a restore, \
-        a warning names the newest of them. If another tool uploaded the files, they lack the metadata for this \
-        comparison, so the tool downloads both backups, and up to three more if several clusters share the directory.
+        A directory with the backups of several clusters is refused. The tool compares the newest backup with the \
+        previous backup, and warns if the revision went backwards. If another tool uploaded the files, they lack the \
+        metadata for this comparison, so the tool downloads both backups, and up to three more if some cannot be used. \
+        If the download of the newest file shows that it is from another cluster than the others, the directory is \
+        refused then.
 
         The tool may skip a newer file, such as an archive, a backup in a subdirectory, or a backup with a lower \
         revision. You get a warning if the skipped file is more than a minute newer than the chosen backup.
@@ -161,8 +162,7 @@ struct Restore: Action, ReadsFiles {
         let effect = Effect(
             Self.effectID, .file(path: dataDir, source: nil), after: "the data of \(from)",
             value: ValueDigest(ofFile: seen.snapshot.file))
-        return Prediction(
-            effects: [effect], outputs: outputs, notes: seen.snapshot.notes + seen.snapshot.notesOnPredecessors)
+        return Prediction(effects: [effect], outputs: outputs, notes: seen.snapshot.notes)
     }
 
     func act(
@@ -175,6 +175,9 @@ struct Restore: Action, ReadsFiles {
             }
         }
         for note in restored.notes { executor.add(note == restored.revisionWarning ? .warning(note) : StepNote(note)) }
+        if seen.snapshot.directory != nil, let command = seen.snapshot.adoption(by: restored) {
+            executor.note(OpenedBackup.advice(toAdopt: command))
+        }
         outputs.keys = Int64(restored.summary.keys)
         outputs.revision = restored.revision
         outputs.cluster = String(restored.cluster.id, radix: 16)

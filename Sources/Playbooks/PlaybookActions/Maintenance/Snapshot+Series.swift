@@ -1,4 +1,5 @@
 import BackupStorage
+import ClusterBackup
 import ClusterObservation
 import ClusterReading
 import EtcdSnapshot
@@ -11,8 +12,17 @@ extension Snapshot {
     /// What the step has read of the series.
     struct SeriesReading: Sendable {
         var policy: RetentionPolicy
-        /// This cluster's newest backup, if it is encrypted and the new one is not.
-        var encrypted: BackupAddress?
+        /// Whether the series is known to have only plain files.
+        var isPlain = false
+        /// See `BackupNotes.otherClusters`.
+        var otherClusters: [Timestamp]?
+    }
+
+    /// What a snapshot of this cluster says about itself. A run without retention records no context, because whoever
+    /// takes it by hand may have another name for the cluster than the nightly job.
+    func notes(of view: ClusterView, revision: Int64, keys: Int64?, _ cluster: ClusterReader) -> BackupNotes {
+        let owner = BackupOwner(view, context: kept.given.isEmpty ? nil : cluster.contextOfBackups)
+        return BackupNotes(owner, revision: revision, permanentKeys: keys)
     }
 
     /// Only the backups of a series are compared with each other.
@@ -26,7 +36,9 @@ extension Snapshot {
     func readSeries(
         _ view: ClusterView, _ keys: Int64?, isShort: Bool = false, _ stores: BackupStores, _ cluster: ClusterReader
     ) async -> SeriesReading {
-        let notes = view.notes(revision: view.members.compactMap { $0.status?.revision }.max() ?? 0, keys: keys)
+        let revision = view.members.compactMap { $0.status?.revision }.max() ?? 0
+        let notes = notes(of: view, revision: revision, keys: keys, cluster)
+        let settings = kept.settings(cluster)
         var keepingAll = Retention(newest: .max)
         keepingAll.detectsMassDeletions = kept.detectMassDeletion
         let new = StoredBackup(address, time: .now(), revision: notes.revision, keys: keys)
@@ -35,38 +47,42 @@ extension Snapshot {
         let deadline = cluster.timeLeft.map { ContinuousClock.now + $0 / 2 }
         // Without retention, the credentials need not allow a listing.
         func report(_ problem: BackupProblem) {
-            if kept.retention != nil, problem.kind != .cancelled { cluster.add(.unlisted(problem)) }
+            if settings != nil, problem.kind != .cancelled { cluster.add(.unlisted(problem)) }
         }
 
-        let earlier: EarlierBackups
+        var earlier: EarlierBackups
         do throws(BackupProblem) {
-            (earlier, reading.encrypted) = try await Self.read(until: deadline) { () async throws(BackupProblem) in
-                let earlier = try await EarlierBackups(series, of: notes, stores)
-                return (earlier, format.encryptFor.isEmpty ? await earlier.newestIfEncrypted() : nil)
+            earlier = try await Self.read(until: deadline) { () async throws(BackupProblem) in
+                try await EarlierBackups(series, of: notes, withRetention: settings != nil, stores)
             }
         } catch {
             report(error)
             return reading
         }
 
-        var policy: RetentionPolicy
+        var decided: RetentionPolicy?
         do throws(BackupProblem) {
-            let inventory = try await Self.read(until: deadline) { () async throws(BackupProblem) in
-                try await earlier.inventory(keeping: kept.retention, isShort: isShort)
+            if let settings {
+                (decided, earlier) = try await Self.read(until: deadline) { [earlier] () async throws(BackupProblem) in
+                    var earlier = earlier
+                    let policy = try await earlier.policy(keeping: settings, isShort: isShort)
+                    return (policy, earlier)
+                }
             }
-            inventory.notes.forEach(cluster.add)
-            policy = RetentionPolicy(kept.retention ?? keepingAll, inventory)
-            reading.policy.inventory.foreign = inventory.foreign
-            if kept.retention != nil { reading.policy = policy }
-        } catch {
-            report(error)
-            policy = RetentionPolicy(keepingAll, await earlier.inventoryOfNewest())
-        }
+        } catch { report(error) }
+        let policy = if let decided { decided } else { RetentionPolicy(keepingAll, await earlier.inventoryOfNewest()) }
+        policy.inventory.notes.forEach(cluster.add)
+        reading.policy = decided ?? reading.policy
+        reading.policy.inventory.foreign = policy.inventory.foreign
+        reading.isPlain = earlier.isPlain
+        reading.otherClusters = earlier.otherClusters
         // A recorded state can be older than the last backup. Single files of named members are no series of backups.
-        if !cluster.isRecorded, kept.retention != nil || from == nil,
-            let entry = policy.newLoss ?? policy.firstBackup ?? (view.hasQuorum ? policy.missingComparison : nil)
-        {
-            cluster.add(entry)
+        if !cluster.isRecorded, settings != nil || from == nil {
+            let loss =
+                policy.newLoss ?? policy.lossBeforeFirstBackup ?? (view.hasQuorum ? policy.missingComparison : nil)
+            // A run without retention tells of other clusters only with the first backup of its own.
+            let others = settings != nil || policy.inventory.backups.isEmpty ? policy.severalClusters : nil
+            [loss, others].compactMap(\.self).forEach(cluster.add)
         }
         return reading
     }
@@ -95,15 +111,5 @@ extension Snapshot {
                 advice: "raise the timeout, or keep fewer files there")
         }
         return try result.get()
-    }
-}
-
-extension ClusterView {
-    /// What a snapshot of this cluster says about itself.
-    func notes(revision: Int64, keys: Int64?) -> BackupNotes {
-        let marks = members.compactMap {
-            BackupIdentity.mark(name: $0.name, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs)
-        }
-        return BackupNotes(members: Set(members.map(\.id)), revision: revision, marks: Set(marks), permanentKeys: keys)
     }
 }

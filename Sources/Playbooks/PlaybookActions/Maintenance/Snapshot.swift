@@ -30,13 +30,12 @@ struct Snapshot: Action {
         keep-daily: 7 also keeps the last snapshot of each of 7 days, in UTC. keep-weekly, keep-monthly and \
         keep-yearly work in the same way.
 
-        Without encrypt-for, the step is refused if the file name ends in .age, or if this cluster's newest backup \
-        with the same name pattern is encrypted. Until the first file has that pattern, an earlier run's file with \
-        the added ending .age counts too. If that backup cannot be read, the snapshot is taken. A restore can give the \
-        cluster a new ID. Its earlier backups then count only if its peer URLs are on localhost.
+        Without encrypt-for, the step is refused where the page on backups says under "Encryption" that a plain file \
+        is a mistake. even-if-plain saves it anyway.
 
-        The step reads all earlier backups only if one of them may have to go. If that takes more than half of its \
-        timeout, it saves the snapshot, deletes nothing, and raises retention-failed.
+        The step reads all earlier backups only if one of them may have to go, or if the newest ones do not say which \
+        clusters the series has. If that takes more than half of its timeout, it saves the snapshot, deletes nothing, \
+        and raises retention-failed.
 
         In a bucket, the snapshot appears when it is complete. If the upload is slower than the download, the data is \
         buffered in TMPDIR, encrypted, as long as there is space. Older snapshots are deleted only if this action \
@@ -53,10 +52,12 @@ struct Snapshot: Action {
         as the newest one, so a database that has grown much can cost a backup and still not fit. After \
         each deletion, it waits up to three minutes for a store to count the freed space.
 
-        A backup whose name contains a timestamp from run.stamp records, unencrypted, the time of its snapshot and \
-        the number of keys just before it. The time shows that overlapping runs lost no data. A plain file has both in \
-        an extended attribute, which most copies and some file systems lack: its keys are then counted by reading the \
-        file, and an overlap counts as a drop in the revision.
+        Each backup records, unencrypted, the IDs of the cluster and its members. A step with retention adds the name \
+        of the context, unless that is a built-in one such as this-node. A backup whose name contains a timestamp from \
+        run.stamp also records the time of its snapshot and the number of keys just before it. The time shows that \
+        overlapping runs lost no data. A plain local file has these notes in an extended attribute, which most copies \
+        and some file systems lack. Such a file shows only the IDs of its members, its keys are counted by reading it, \
+        and an overlap counts as a drop in the revision.
 
         To count the keys, the step subtracts those of each lease from the total. With many leases or many writes, it \
         reads all keys instead, and on etcd 3.7 their values too. The count gets a tenth of the step's timeout, but at \
@@ -99,8 +100,6 @@ struct Snapshot: Action {
     var from: MemberSelector?
     @ArgumentGroup var kept: RetentionArguments
     @Argument("Replace an existing file.") var overwrite = false
-    @Argument("Without encrypt-for, save the snapshot although its name or the previous backup suggests encryption.")
-    var evenIfPlain = false
     @ArgumentGroup var format: NewBackupArguments
 
     struct Outputs: OutputSet {
@@ -138,6 +137,7 @@ struct Snapshot: Action {
         var saved: SavedSnapshot?
         /// What the new backup says about itself.
         var notes: BackupNotes
+        var encoding: BackupEncoding
         var stores: BackupStores
 
         /// The size of the database.
@@ -145,7 +145,8 @@ struct Snapshot: Action {
     }
 
     func observe(_ cluster: ClusterReader) async throws(StepFailure) -> Observation {
-        if !evenIfPlain { try format.expectEncryption(of: address) }
+        let rule = PlainFileRule(format: format, address: address, isSnapshot: true, cluster: cluster)
+        try rule.checkName()
         let view = try await cluster.view()
         let sources = try await sources(in: view, cluster)
         let source = sources[0]
@@ -164,15 +165,23 @@ struct Snapshot: Action {
         do throws(BackupProblem) {
             if saved == nil { try await stores.check(address, replacing: replaces(cluster)) }
         } catch {
-            throw error.isTemporary ? StepFailure(error) : await ifNameIsTaken(StepFailure(error), stores, cluster)
+            guard !error.isTemporary else { throw StepFailure(error) }
+            // A directory that cannot be written can still show that the other snapshots of the run must be encrypted.
+            _ = try await rule.encoding(replacing: false, stores)
+            throw await ifNameIsTaken(StepFailure(error), stores, cluster)
         }
         let keys = await permanentKeys(in: view, cluster)
         let free = await freeBytes(stores)
         let series = await readSeries(view, keys, isShort: free ?? .max < mostBytes(from: source), stores, cluster)
-        if saved == nil, !evenIfPlain { try format.expectEncryption(of: address, after: series.encrypted) }
+        let encoding =
+            if saved == nil {
+                try await rule.encoding(replacing: overwrite, isKnownPlain: series.isPlain, stores)
+            } else { format.encoding }
+        var notes = notes(of: view, revision: source.status?.revision ?? 0, keys: keys, cluster)
+        notes.otherClusters = series.otherClusters
         return Observation(
-            sources: sources, policy: series.policy, freeBytes: free, saved: saved,
-            notes: view.notes(revision: source.status?.revision ?? 0, keys: keys), stores: stores)
+            sources: sources, policy: series.policy, freeBytes: free, saved: saved, notes: notes, encoding: encoding,
+            stores: stores)
     }
 
     /// Explains a failure by a file that was there first, if there is one.
@@ -249,6 +258,7 @@ struct Snapshot: Action {
             }
             throw job.result == nil && seen.saved == nil ? await explained(failure, seen, executor.reader) : failure
         }
+        await job.recordRetention()
         // The policy can spare a backup after all, if a marker cannot be written or another backup has gone for room.
         for effect in prediction.effects where effect.id != Self.effectID && !job.tried.contains(effect.id) {
             executor.withdraw(effect)

@@ -32,8 +32,6 @@ final class SnapshotJob: BackupJob {
     /// Receives the snapshot from the first member that sends it.
     func save(keys: Int64?) async throws(StepFailure) {
         let isOfSeries = BackupSeries(step.address) != nil
-        var encoding = step.format.encoding
-        encoding.appendsNotes = isOfSeries && seen.stores.path(of: step.address) != nil
         let replaces = step.replaces(executor.reader)
         let revision = seen.sources.compactMap { $0.status?.revision }.min() ?? 0
         result = try await executor.perform(step.saving(seen), seen: revision) { _ in
@@ -42,7 +40,7 @@ final class SnapshotJob: BackupJob {
                 notes.permanentKeys = keys
                 if isOfSeries { notes.requested = Timestamp.now().milliseconds }
                 let download = SnapshotDownload(
-                    to: step.address, in: seen.stores, replaces: replaces, as: encoding, notes: notes)
+                    to: step.address, in: seen.stores, replaces: replaces, as: seen.encoding, notes: notes)
                 let file = try await download.run(
                     executor.reader.live, endpoint, source: "\(source.reference)", executor.progress)
                 return (source, file)
@@ -88,6 +86,16 @@ final class SnapshotJob: BackupJob {
                     help: "when the destination responds again, resume; the next backup also deletes the rest",
                     next: .resume)
             }
+        }
+    }
+
+    /// Records the numbers of retention that were set. If that fails, a later default can delete more, as without a record.
+    func recordRetention() async {
+        do throws(BackupProblem) { try await seen.policy.inventory.record?.write(seen.stores) } catch {
+            // A policy can allow only the names of the backups, and then every night would warn.
+            let text =
+                "the retention of this step is not recorded, so a later run's defaults can delete more: \(error.message)"
+            report(StepNote(text, kind: error.kind == .denied ? .plain : .warning))
         }
     }
 

@@ -30,6 +30,9 @@ struct Rebuild: Action {
         not respond and is not listed in gone. It looks again after the confirmation, and when it is resumed. \
         A playbook with this step cannot make other changes to the cluster.
 
+        If from is a directory that has backups of the cluster whose members or disks the run has seen, the new cluster \
+        adopts these backups. Otherwise the step prints the command for that.
+
         The new revision stays below 10^14, because the JSON library of APISIX and lua-resty-etcd keeps only 14 \
         digits. There are two exceptions, which get the time in microseconds, with 16 digits: the data of Kubernetes, \
         and a cluster that already has such a revision.
@@ -152,6 +155,8 @@ struct Rebuild: Action {
     func saving(_ cluster: ClusterReader) async throws(StepFailure) -> Snapshot {
         var snapshot = Snapshot()
         snapshot.to = "before-rebuild-\(cluster.stamp).db"
+        // Nothing may keep a rebuild from saving the state that it replaces.
+        snapshot.format.evenIfPlain = true
         if let source { snapshot.format.encryptFor = try await backup.recipients(of: source, cluster) }
         return snapshot
     }
@@ -300,7 +305,7 @@ struct Rebuild: Action {
             seen.notes.append(
                 StepNote.warning("the users and passwords of the backup will apply, also to this run\(probe)"))
         }
-        seen.notes += opened.notes.dropFirst() + opened.notesOnPredecessors
+        seen.notes += opened.notes.dropFirst()
         seen.backup = opened
         seen.source = ["a backup at revision \(identity.revision)"]
         return members

@@ -97,6 +97,7 @@ struct RebuildRun: Sendable {
                 """)
         }
         try await RebuildProof(run: self, proof: proof).establish()
+        await adoptBackups(proof)
         if layout.kept.count == 1 {
             executor.note("the new cluster has only one member; add more with the playbook add-member")
         }

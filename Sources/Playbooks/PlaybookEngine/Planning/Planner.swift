@@ -60,8 +60,18 @@ package struct Planner: PlaybookWalk {
     /// Makes the plan. Never throws: the plan says why it could not be made, or why it must not run.
     package static func plan(_ setting: RunSetting) async -> Plan {
         let configuration = RunConfiguration(setting)
+        let log = configuration.log
+        let wasRefused = log.fileEncryption.refusedSnapshot != nil
         var planner = Planner(configuration)
-        var plan = await allowingForWebhook(planner.plan(), configuration)
+        var plan = await planner.plan()
+        // The refusal of a plain snapshot also holds for the plain files that were planned before it.
+        if !wasRefused, log.fileEncryption.refusedSnapshot != nil, plan.steps.contains(where: \.writesFile) {
+            planner = Planner(configuration)
+            plan = await planner.plan()
+        }
+        plan = await allowingForWebhook(plan, configuration)
+        // Other refusals wait for the run if their step may not be reached. This one must come before any change.
+        plan.refusal = plan.refusal ?? log.fileEncryption.refusal
         plan.sourceFiles = configuration.log.valueFiles.union(plan.steps.flatMap { $0.action?.sourceFiles ?? [] })
         return plan
     }

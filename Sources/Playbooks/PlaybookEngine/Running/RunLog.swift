@@ -26,6 +26,7 @@ package final class RunLog: Sendable {
         var lastView: ClusterView?
         var closingAdvice: Remedy?
         var recipients: [String] = []
+        var fileEncryption = FileEncryption()
         var resolvesConditions = false
         var leaseSeenByPlan: Int64?
         var lostJournal: StepFailure?
@@ -206,6 +207,12 @@ package final class RunLog: Sendable {
     package var recipients: [String] {
         get { state.withLock { $0.recipients } }
         set { state.withLock { $0.recipients = newValue } }
+    }
+
+    var fileEncryption: FileEncryption { state.withLock { $0.fileEncryption } }
+
+    func changeFileEncryption(_ change: @Sendable (inout FileEncryption) -> Void) {
+        state.withLock { change(&$0.fileEncryption) }
     }
 
     /// Whether a condition for which the run has no entry counts as resolved. The closing check decides that.

@@ -18,6 +18,7 @@ final class RunConfiguration: Sendable {
     let cluster: RunSetting.Cluster
     let host: RunSetting.Host
     let reporting: RunSetting.Reporting
+    let inputs: RunSetting.Inputs
     let selection: RunSetting.Selection
     let consent: RunSetting.Consent
     let locking: RunSetting.Locking
@@ -40,6 +41,7 @@ final class RunConfiguration: Sendable {
         cluster = setting.cluster
         host = setting.host
         reporting = setting.reporting
+        inputs = setting.inputs
         selection = setting.selection
         consent = setting.consent
         locking = setting.locking

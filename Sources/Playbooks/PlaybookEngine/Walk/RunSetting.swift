@@ -22,6 +22,7 @@ package struct RunSetting: Sendable {
     @Indirect package var cluster = Cluster()
     package var host: Host
     @Indirect package var reporting = Reporting()
+    package var inputs = Inputs()
     package var selection = Selection()
     @Indirect package var consent = Consent()
     package var locking = Locking()
@@ -87,6 +88,14 @@ package struct RunSetting: Sendable {
         package var job: String?
         /// Whether the cluster is a temporary copy.
         package var isRehearsal = false
+    }
+
+    /// Where the values of the inputs come from.
+    package struct Inputs: Sendable {
+        /// The inputs that the caller has set. The others have their defaults.
+        package var given: Set<String> = []
+        /// A variable for an input that holds an age public key which no step uses.
+        package var variableWithUnusedKey: String?
     }
 
     /// Which steps take part.

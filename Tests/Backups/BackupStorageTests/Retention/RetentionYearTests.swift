@@ -1,4 +1,5 @@
 import BackupStorage
+import EtcdSnapshot
 import PlaybookLanguage
 import PlaybookRecord
 import TestSupport
@@ -21,7 +22,7 @@ struct RetentionYearTests {
             let stores = BackupStores { [store] _ in store }
             newest = "etcd-\(start.stamp).db"
             let address = BackupAddress("s3://backups/\(newest)")
-            var own = BackupNotes(members: [7], revision: revision, permanentKeys: keys)
+            var own = BackupNotes(BackupOwner(members: [7]), revision: revision, permanentKeys: keys)
             own.requested = now.milliseconds
             notes += try await StoreJob(backingUp: address, own, keeping: Retention(newest: keep), stores).notes
         }
@@ -61,7 +62,7 @@ struct RetentionYearTests {
         let store = MemoryStore()
         var told: [AttentionCode?] = []
         for (day, keys) in [100, nil, 5, 5, 5].enumerated() {
-            let notes = BackupNotes(members: [7], revision: 9, permanentKeys: keys.map(Int64.init))
+            let notes = BackupNotes(BackupOwner(members: [7]), revision: 9, permanentKeys: keys.map(Int64.init))
             let address = BackupAddress("s3://backups/2025010\(day + 1)T020000Z.db")
             let job = try await StoreJob(
                 backingUp: address, notes, keeping: Retention(newest: 2), BackupStores { _ in store })

@@ -52,6 +52,12 @@ extension BackupSeries {
     func policy(keeping retention: Retention, beside new: BackupNotes, _ stores: BackupStores) async throws
         -> RetentionPolicy
     {
-        RetentionPolicy(retention, try await EarlierBackups(self, of: new, stores).inventory(keeping: retention))
+        var settings = RetentionSettings([
+            .keep: retention.newest, .daily: retention.daily, .weekly: retention.weekly, .monthly: retention.monthly,
+            .yearly: retention.yearly,
+        ])
+        settings.detectsMassDeletions = retention.detectsMassDeletions
+        var earlier = try await EarlierBackups(self, of: new, stores)
+        return try await earlier.policy(keeping: settings)
     }
 }

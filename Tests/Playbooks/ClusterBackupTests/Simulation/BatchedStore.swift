@@ -29,9 +29,8 @@ struct BatchedStore: BatchStore {
         for name in names { try files.delete(folder + name) }
     }
 
-    func list(_ prefix: String, entering enters: @escaping @Sendable (String) -> Bool) throws(BackupProblem) -> Listing
-    {
-        try files.list(prefix, entering: enters)
+    func list(_ prefix: String, withFolders: Bool) throws(BackupProblem) -> Listing {
+        try files.list(prefix, withFolders: withFolders)
     }
 
     func facts(of name: String) throws(BackupProblem) -> StoredFacts? { try files.facts(of: name) }

@@ -1,0 +1,73 @@
+import EtcdSnapshot
+
+/// The hidden files beside a series: the markers of losses, the adoptions, and the records of retention.
+struct HiddenFiles: Sendable {
+    private(set) var names: [String] = []
+    private(set) var adoptions: [Adoption] = []
+    private(set) var records: [RetentionRecord] = []
+    /// Why the store's policy hides them; nil if they were listed.
+    private(set) var denial: BackupProblem?
+    /// Why they could not all be read, so that nothing may be deleted.
+    private(set) var problem: BackupProblem?
+
+    /// None, for a run that does not need them.
+    init() {}
+
+    init(beside series: BackupSeries, for cluster: BackupOwner, _ stores: BackupStores) async {
+        do throws(BackupProblem) {
+            try await list(beside: series, stores)
+            adoptions = try await stores.each(names.filter(Adoption.isName).map(series.address)) {
+                file async throws(BackupProblem) in
+                try await Self.advising(file) { () async throws(BackupProblem) in
+                    try await Adoption(reading: file, stores)
+                }
+            }
+            try await readRecords(beside: series, for: cluster, stores)
+        } catch { problem = error }
+    }
+
+    /// A policy can allow only the names of the backups, or only these and their markers.
+    private mutating func list(beside series: BackupSeries, _ stores: BackupStores) async throws(BackupProblem) {
+        for start in [".", "." + series.prefix] {
+            do throws(BackupProblem) {
+                names = try await series.files(startingWith: start, stores).map(\.name)
+                denial = nil
+                return
+            } catch {
+                guard error.kind == .denied else { throw error }
+                denial = error
+            }
+        }
+    }
+
+    private mutating func readRecords(beside series: BackupSeries, for cluster: BackupOwner, _ stores: BackupStores)
+        async throws(BackupProblem)
+    {
+        guard denial == nil else {
+            // Without a listing, a store denies a missing file as it does a forbidden one.
+            let own = try? await RetentionRecord(reading: RetentionRecord.file(of: cluster, in: series), stores)
+            records = [own].compactMap(\.self)
+            return
+        }
+        let files = names.filter { RetentionRecord.isName($0, in: series) }.map(series.address)
+        records = try await stores.each(files) { file async throws(BackupProblem) in
+            try await Self.advising(file) { () async throws(BackupProblem) in
+                try await RetentionRecord(reading: file, stores)
+            }
+        }
+    }
+
+    private static func advising<Value>(_ file: BackupAddress, _ read: () async throws(BackupProblem) -> Value)
+        async throws(BackupProblem) -> Value
+    {
+        do throws(BackupProblem) { return try await read() } catch {
+            guard error.isOfOneFile || error.kind == .denied else { throw error }
+            var problem = error
+            let afterwards =
+                Adoption.isName(file.lastName)
+                ? "and adopt the clusters again" : "and let the scheduled job record its retention again"
+            problem.advice = "let the job read that file. If it is corrupt, delete it, \(afterwards)"
+            throw problem
+        }
+    }
+}

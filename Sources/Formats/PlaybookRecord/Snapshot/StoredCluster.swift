@@ -1,0 +1,61 @@
+/// One of the clusters whose backups are in a directory.
+package struct StoredCluster: Sendable, Codable {
+    /// Its newest snapshot or history.
+    package var newest: String
+    /// The cluster ID, in lower-case hexadecimal; nil if no backup records it.
+    package var id: String?
+    package var context: String?
+    /// The names of the members, or their IDs if the newest backup was not read.
+    package var members: [String]
+    /// When its oldest backup was taken.
+    package var first: Timestamp
+    /// When its newest backup was taken.
+    package var taken: Timestamp
+    /// The number of keys in the newest backup; nil if it is not known. For a snapshot, keys with a lease do not count.
+    package var keys: Int64?
+    /// The number of its snapshots and histories.
+    package var backups: Int
+
+    package init(newest: String, members: [String], first: Timestamp, taken: Timestamp, backups: Int) {
+        self.newest = newest
+        self.members = members
+        self.first = first
+        self.taken = taken
+        self.backups = backups
+    }
+
+    /// Its newest backup, and what tells it from the other clusters.
+    package var words: String {
+        let facts = [
+            context.map { "context \($0)" }, id.map { "cluster \($0)" },
+            members.isEmpty ? nil : "member\(members.count == 1 ? "" : "s") \(members.joined(separator: " "))",
+            "taken \(taken.second)", keys.map { HumanValue.count(Int($0), "key") },
+        ]
+        return "\(newest) (\(facts.compactMap(\.self).joined(separator: ", ")))"
+    }
+}
+
+/// The result of `snapshot adopt`.
+package struct AdoptionRecord: Sendable, Codable {
+    /// Raised when a field changes its meaning or is removed.
+    package private(set) var schemaVersion = 1
+    package private(set) var kind = "adoption"
+    package private(set) var verdict = Verdict.done
+    package private(set) var exitCode: Int32 = 0
+    package var place: String
+    /// The clusters that become one, the one with the newest backup first.
+    package var clusters: [StoredCluster]
+    /// The IDs of a cluster that has no backup yet, in lower-case hexadecimal; empty if none joins them.
+    package var newCluster: [String] = []
+    /// What the operator should know before agreeing.
+    package var warnings: [String] = []
+    /// The backups from before a loss, which `keep` does not delete.
+    package var held: [String] = []
+    /// The hidden file that records the adoption; nil if the clusters were one already.
+    package var file: String?
+
+    package init(place: String, clusters: [StoredCluster]) {
+        self.place = place
+        self.clusters = clusters
+    }
+}

@@ -1,0 +1,48 @@
+import BackupStorage
+import EtcdSnapshot
+import PlaybookRecord
+
+extension FolderClusters {
+    /// Refuses a directory that has several clusters, because only the operator knows which one is meant.
+    func expectOne(for source: BackupSource) async throws(BackupProblem) {
+        let clusters = clusters
+        guard clusters.count > 1, !source.mayBeMixed else { return }
+        // Only a history has a moment.
+        let offered = clusters.compactMap { $0.backups.first { $0.isHistory || source.moment == nil }?.identity.path }
+        let list = await records(source.reader.stores).map(\.words)
+        let lines =
+            ["name the backup that you mean:"] + offered.map(source.naming) + [
+                "If these are one cluster, as after a restore, adopt them:",
+                Remedy.line(["snapshot", "adopt", home.operand]),
+            ]
+        throw BackupProblem(
+            .database(.refused),
+            "\(source.name) has the backups of several clusters, or from before and after a restore. The newest of "
+                + "each are \(HumanValue.list(list))",
+            advice: lines.joined(separator: "\n"))
+    }
+
+    /// What lists and messages say about the clusters.
+    func records(_ stores: BackupStores) async -> [StoredCluster] {
+        // Whoever restores a cluster must not wait until a whole directory has been read.
+        var counts = KeyCounts(stores, reading: 4 << 30)
+        var records: [StoredCluster] = []
+        for cluster in clusters { records.append(await cluster.record(&counts)) }
+        return records
+    }
+
+    /// The snapshots of a directory with one cluster, in the order in which they are tried. Files that say nothing
+    /// about themselves are among them.
+    var newestSnapshots: [BackupIdentity] {
+        let all = backups.filter { !$0.isHistory }.map(\.identity)
+        var sorted = BackupIdentity.newestFirst(all.filter(\.owner.isKnown))
+        // If nothing was written between two backups, both have the newest data, and the later one counts.
+        let newest = sorted.indices.filter { sorted[$0].revision == sorted[0].revision }
+            .max { sorted[$0].taken < sorted[$1].taken }
+        if let newest { sorted.insert(sorted.remove(at: newest), at: 0) }
+        for unknown in all where !unknown.owner.isKnown {
+            sorted.insert(unknown, at: sorted.firstIndex { $0.taken <= unknown.taken } ?? sorted.count)
+        }
+        return sorted
+    }
+}
