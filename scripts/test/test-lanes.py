@@ -58,7 +58,7 @@ SAMPLED = "|".join([
     r"CommandTests\.(EtcdctlTests|AttentionTests)/random",
     r"CommandTests\.RebuildTests/(everyLine|random|choice|statefulSet)",
     r"CommandTests\.Command/HostileFiles/flooded",
-    r"CommandTests\.UnattendedBackupTests/year",
+    r"CommandTests\.UnattendedBackupTests/(year|lifetimes)",
     r"BackupStorageTests\.RetentionYearTests/simulated",
     r"ClusterBackupTests\.(WaitingFilesTests/kills|SimulatedHistoryTests/some)",
     r"EtcdSnapshotTests\.DataFoldersOnClusters/damageAnywhere",

@@ -5,11 +5,12 @@ link), `health`, `maintenance`, and `usage` (the command line, RBAC, and the ref
 
 scripts/test/suite.sh commands [TRIAL]
 scripts/test/suite.sh commands twins|scripts|wrappers|access|certificates|careless|pasting|transfers FIRST-SEED SEEDS
-scripts/test/suite.sh commands situations|matrix|calm_nights|two_clusters FIRST-SEED SEEDS
+scripts/test/suite.sh commands situations|matrix|calm_nights FIRST-SEED SEEDS
 scripts/test/suite.sh commands revisions FIRST-SEED SEEDS RUNS
 scripts/test/suite.sh commands dangers [SCENE]…
 scripts/test/suite.sh commands positions SEED [LINES]
 scripts/test/suite.sh commands year|side_faults FIRST-SEED SEEDS [NIGHTS]
+scripts/test/suite.sh commands lifetimes FIRST-SEED SEEDS [ROUNDS]
 """
 
 import contextlib
@@ -43,6 +44,15 @@ from backups.leading_snapshots import (
     untold_news,
     urls_and_variables,
 )
+from backups.lifetimes.events import lifetimes
+from backups.mixed_directories import (
+    adopted_history,
+    denied_snapshot,
+    history_beside_snapshot,
+    replaced_members,
+    two_histories,
+    unlisted_members,
+)
 from backups.retention import overlaps, retention
 from backups.room import room
 from backups.series import (
@@ -55,18 +65,6 @@ from backups.series import (
     newest_age,
     plain_on_purpose,
     reading,
-)
-from backups.shared_directories import (
-    denied_snapshot,
-    first_id_again,
-    later_history,
-    neighbour_beside,
-    replaced_members,
-    shared_directory,
-    stale_own_backup,
-    stale_own_history,
-    two_clusters,
-    unlisted_members,
 )
 from backups.side_faults import side_faults
 from backups.year import year
@@ -340,10 +338,9 @@ TRIALS = {
     trial.__name__: trial
     for trial in (
         keys, empty, watch, members, shortcuts, single, unlocked, lease_errors, twins, scripts, access, certificates,
-        room, year,
-        continued_encryption, plain_on_purpose, first_id_again, shared_directory,
-        stale_own_backup, stale_own_history, later_history, neighbour_beside, replaced_members, two_clusters,
-        unlisted_members, denied_snapshot,
+        room, year, lifetimes,
+        two_histories, history_beside_snapshot, adopted_history, denied_snapshot, replaced_members, unlisted_members,
+        continued_encryption, plain_on_purpose,
         encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,

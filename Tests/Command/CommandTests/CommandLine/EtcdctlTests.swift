@@ -114,12 +114,18 @@ struct EtcdctlTests {
     @Test(
         "A series of backups stays encrypted, and tells its losses", .needs(.v35),
         arguments: [
-            "encryption", "continued_encryption", "plain_on_purpose", "first_id_again", "shared_directory",
-            "stale_own_backup", "stale_own_history", "later_history", "neighbour_beside", "replaced_members",
-            "two_clusters", "unlisted_members", "leases_hide_nothing", "late_losses", "reading", "built_in_backup",
-            "newest_age", "denied_snapshot",
+            "encryption", "continued_encryption", "plain_on_purpose", "leases_hide_nothing", "late_losses", "reading",
+            "built_in_backup", "newest_age",
         ])
     func series(name: String) async throws { try await EtcdctlTrial.run(name) }
+
+    @Test(
+        "A directory with the histories of several clusters is refused, and a named history is used", .needs(.v35),
+        arguments: [
+            "two_histories", "history_beside_snapshot", "adopted_history", "denied_snapshot", "replaced_members",
+            "unlisted_members",
+        ])
+    func mixedDirectories(name: String) async throws { try await EtcdctlTrial.run(name) }
 
     @Test(
         "They work on real servers", .needs(.v35),
