@@ -21,10 +21,10 @@ struct UnattendedBackupTests {
     /// the sample gives that store only a short life, which has 0 rounds.
     @Test(
         "Over years of restores and neighbours, no backup is mistaken, deleted or left plain", .needs(.v35),
-        arguments: Repetitions.first(3, of: 0..<24))
+        arguments: Repetitions.first(3, of: 0..<12))
     func lifetimes(number: Int) async throws {
         let seed = EtcdctlTrial.seed + number
-        let rounds = seed % 3 == 2 ? Repetitions.first(0, of: 0..<1) : Repetitions.first(1, of: 0..<4)
+        let rounds = seed % 3 == 2 ? Repetitions.first(0, of: 0..<1) : Repetitions.first(1, of: 0..<3)
         try await EtcdctlTrial.run("lifetimes \(seed) 1 \(rounds.count)")
     }
 

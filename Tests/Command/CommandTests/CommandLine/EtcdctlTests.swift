@@ -120,10 +120,10 @@ struct EtcdctlTests {
     func series(name: String) async throws { try await EtcdctlTrial.run(name) }
 
     @Test(
-        "A directory with the histories of several clusters is refused, and a named history is used", .needs(.v35),
+        "A directory with the backups of several clusters is refused, and a named history is used", .needs(.v35),
         arguments: [
             "two_histories", "history_beside_snapshot", "adopted_history", "denied_snapshot", "replaced_members",
-            "unlisted_members",
+            "unlisted_members", "marked_twins",
         ])
     func mixedDirectories(name: String) async throws { try await EtcdctlTrial.run(name) }
 

@@ -1,6 +1,6 @@
-"""Single cases of directories with continuous backups, or with files and member lists that cannot be read.
+"""Single cases of directories with continuous backups, twins, or files and member lists that cannot be read.
 
-The trial `lifetimes` covers directories of snapshots.
+The trial `lifetimes` covers the other directories of snapshots.
 """
 
 import contextlib
@@ -9,7 +9,7 @@ import random
 import socket
 import time
 
-from backups.series import Store, files, restore_with_new_id, start_empty
+from backups.series import ENCRYPTED, Store, files, night, restore_with_new_id, start_empty
 from etcdctl.wrappers import enable_authentication
 from health.lost_writes import Relay
 from launcher import ETCDCTL, eventually, free_port
@@ -141,6 +141,28 @@ def adopted_history():
         assert count_clusters(cluster, "followed") == 1
         cluster.tool("snapshot", "restore", "followed", "--data-dir", "restored")
         assert b"third" in (cluster.folder / "restored/member/snap/db").read_bytes()
+
+
+class Twin(Cluster):
+    """Announces the peer URL of another cluster, and so has its IDs. Only its client URL differs."""
+
+    def __init__(self, original):
+        super().__init__()
+        self.listener, self.peers = self.peers["m0"], original.peers
+
+    def flags(self, _name):
+        return {"listen-peer-urls": self.listener}
+
+
+def marked_twins():
+    """Each form of a backup has the mark of a member on localhost, although etcd 3.5 stores no client URL in it."""
+    with Cluster() as cluster, Twin(cluster) as twin:
+        for folder, form in {"plain": (), "compressed": ("--set", "compress=true"), "encrypted": ENCRYPTED}.items():
+            words = "--set", f"folder={folder}", "--set", "keep=1", *form
+            assert not night(cluster, *words)
+            assert list(night(cluster, *words, "--endpoints", twin.urls[0])) == ["other-cluster-backups"], folder
+            assert len(files(cluster, folder)) == count_clusters(cluster, folder) == 2, folder
+            cluster.tool("diff", folder, code=3, says="snapshot adopt")
 
 
 def denied_snapshot():

@@ -180,7 +180,7 @@ class Life:
     # What happens to a cluster.
 
     def restore_by_tool(self):
-        """The operator runs the printed command at once. A run by hand can come before the first night."""
+        """The operator runs the printed command at once. A run by hand comes before the first night."""
         site = self.any_site()
         backup = self.any_backup(site)
         adoption = self.commands.restore(site, backup)
@@ -188,8 +188,7 @@ class Life:
         if adoption and not self.judge.is_ambiguous(backup):
             self.commands.adopt(site, adoption, {backup.signs.cluster, site.signs.cluster})
             self.judge.see("the printed adoption is run")
-        if self.chance(0.5):
-            self.commands.back_up(site, Job(encrypt_for=site.job.encrypt_for))
+        self.run_by_hand(site)
 
     def restore_by_etcdutl(self, site=None, has_new_token=False):
         """With the old token, the cluster can get an ID that it has had before."""
@@ -263,9 +262,9 @@ class Life:
 
     # What happens to the job.
 
-    def run_by_hand(self):
+    def run_by_hand(self, site=None):
         """The shell lacks the job's variables, and perhaps its context. The operator remembers only the key."""
-        site = self.any_site()
+        site = site or self.any_site()
         self.commands.back_up(site, Job(encrypt_for=site.job.encrypt_for), by_context=self.chance(0.5))
 
     def save_by_hand(self):
