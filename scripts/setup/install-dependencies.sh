@@ -15,7 +15,7 @@ case ${1:-} in
         shift
         ;;
     --servers)
-        packages+=("${of_tests[@]}" etcd-server etcd-client strace jq age curl haproxy socat)
+        packages+=("${of_tests[@]}" etcd-server etcd-client strace jq age curl haproxy socat rclone)
         shift
         ;;
 esac

@@ -17,7 +17,7 @@ package struct Adoption: Sendable {
     }
 
     /// A policy that allows the hidden files of the built-in series, `.etcd-*`, allows these too.
-    private static let prefix = ".etcd-adoption-"
+    static let prefix = ".etcd-adoption-"
 
     package init(_ owners: [BackupOwner]) { self.owners = owners }
 

@@ -40,7 +40,7 @@ package struct BackupNotes: Sendable, Equatable {
         fields["etcd-permanent-keys"] = permanentKeys.map { "\($0)" }
         fields["etcd-requested"] = requested.map { "\($0)" }
         // An object has 2 KB for its metadata, and some stores drop an empty value.
-        if let otherClusters, otherClusters.count <= 50 {
+        if let otherClusters, otherClusters.count <= 30 {
             fields["etcd-others"] = otherClusters.isEmpty ? "none" : otherClusters.map(\.stamp).joined(separator: ",")
         }
         return fields
@@ -61,7 +61,8 @@ package struct BackupNotes: Sendable, Equatable {
 /// of all bytes before them, so that a corrupt file has no notes, and does not take the place of a good backup.
 extension BackupNotes {
     private static let magic: [UInt8] = [0x5E, 0x2A, 0x4D, 0x18]
-    /// Version 2 has added `permanentKeys` and `requested`, and version 3 the cluster ID, the context and `otherClusters`.
+    /// Version 2 has added `permanentKeys` and `requested`, and version 3 the cluster ID, the context, the former
+    /// members and `otherClusters`.
     private static let version = 3
 
     private static func heading(_ sum: CRC32C, version: Int = version) -> String {
@@ -128,13 +129,17 @@ extension BackupOwner {
         self.init(
             cluster: fields["etcd-cluster"].flatMap { UInt64($0, radix: 16) }, members: Set(members.compactMap(\.self)),
             marks: Set(numbers("etcd-marks").compactMap(\.self)), context: fields["etcd-context"])
+        formerMembers = numbers("etcd-former-members").compactMap(\.self)
         guard isKnown, !members.contains(nil) else { return nil }
     }
 
     /// As notes, adoptions and the records of retention store it.
     var fields: [String: String] {
-        let lists = ["etcd-members": members, "etcd-marks": marks].filter { !$0.value.isEmpty }
-        var fields = lists.mapValues { $0.sorted().map { String($0, radix: 16) }.joined(separator: ",") }
+        let lists = [
+            "etcd-members": members.sorted(), "etcd-former-members": formerMembers, "etcd-marks": marks.sorted(),
+        ]
+        var fields = lists.filter { !$0.value.isEmpty }
+            .mapValues { $0.map { String($0, radix: 16) }.joined(separator: ",") }
         fields["etcd-cluster"] = cluster.map { String($0, radix: 16) }
         fields["etcd-context"] = context
         return fields
@@ -146,6 +151,9 @@ extension BackupIdentity {
     mutating func complete(with notes: BackupNotes?) {
         owner.cluster = notes?.owner.cluster
         owner.context = notes?.owner.context
+        owner.formerMembers = notes?.owner.formerMembers ?? []
+        // The database of etcd 3.5 can lack the client URLs, from which a mark is made.
+        if let marks = notes?.owner.marks, !marks.isEmpty { owner.marks = marks }
         permanentKeys = notes?.permanentKeys
         requested = notes?.requested
     }

@@ -60,6 +60,12 @@ package struct EncryptedSeries: Sendable {
         return try await search.firstEncrypted(in: series(among: try await search.files(startingWith: "")))
     }
 
+    /// Whether this tool has encrypted a file of this host. This call blocks.
+    package static func hasEncrypted(path: String) -> Bool {
+        guard isRegularFile(path), let start = try? OpenFile(path).read(from: 0, count: 64 << 10) else { return false }
+        return AgeHeader(ofFile: start)?.notes.isEmpty == false
+    }
+
     // MARK: Names
 
     /// What the names of a series have in common.

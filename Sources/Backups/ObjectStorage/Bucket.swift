@@ -132,7 +132,7 @@ package final class Bucket: Sendable {
     ) async throws(StoreError) {
         try await finishing(name, replaces: replaces) { condition async throws(StoreError) in
             _ = try await send(
-                "writing \(name)", .put, name, fields: newObjectFields(metadata) + condition, body: bytes)
+                "writing \(name)", .put, name, fields: newObjectFields(name, metadata) + condition, body: bytes)
         }
     }
 
@@ -151,8 +151,11 @@ package final class Bucket: Sendable {
         hasConditions.store(false, ordering: .relaxed)
     }
 
-    func newObjectFields(_ metadata: [String: String]) -> [(name: String, value: String)] {
-        settings.newObjectFields + metadata.sorted { $0.key < $1.key }.map { ("x-amz-meta-\($0.key)", $0.value) }
+    func newObjectFields(_ name: String, _ metadata: [String: String]) -> [(name: String, value: String)] {
+        // Hidden files are small, and are read every night, which a class for archives would prevent.
+        let isHidden = name.split(separator: "/").last?.hasPrefix(".") == true
+        return settings.newObjectFields.filter { !isHidden || $0.name != "x-amz-storage-class" }
+            + metadata.sorted { $0.key < $1.key }.map { ("x-amz-meta-\($0.key)", $0.value) }
     }
 
     // MARK: Requests

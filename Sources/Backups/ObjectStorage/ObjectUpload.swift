@@ -115,7 +115,7 @@ package final class ObjectUpload {
     private func begin() async throws(StoreError) -> String {
         if let id { return id }
         let response = try await bucket.send(
-            "beginning \(name)", .post, name, query: [("uploads", "")], fields: bucket.newObjectFields(metadata))
+            "beginning \(name)", .post, name, query: [("uploads", "")], fields: bucket.newObjectFields(name, metadata))
         guard let id = response.text(of: "UploadId") else {
             throw StoreError(.failed, "starting the upload of \(name): the server returned no upload ID")
         }

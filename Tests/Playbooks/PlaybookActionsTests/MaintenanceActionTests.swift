@@ -117,6 +117,7 @@ extension OnRealClusters {
             #expect(record.verdict == .done, "\(record.problems)")
             #expect(!record.steps[0].changed, "a file is no change of the cluster")
             let files = try FileManager.default.contentsOfDirectory(atPath: folder.file("new")).sorted()
+                .filter { !$0.contains(".retention-") }
             #expect(files.count == 2 && files[0] == "etcd-20220101T000000Z.db", "\(files)")
             let new = folder.file("new/\(files[1])")
             let attributes = try FileManager.default.attributesOfItem(atPath: new)

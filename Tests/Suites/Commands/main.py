@@ -35,6 +35,12 @@ from alerts.attention import (
 )
 from alerts.calm_nights import calm_nights
 from alerts.waiting import dead_cluster, late_cluster, writing_webhook
+from backups.lasting_records import (
+    file_of_either_context,
+    former_members,
+    record_in_bucket,
+    undated_before_restore,
+)
 from backups.leading_snapshots import (
     after_a_failed_context,
     after_a_failed_snapshot,
@@ -342,6 +348,7 @@ TRIALS = {
         room, year, lifetimes,
         two_histories, history_beside_snapshot, adopted_history, denied_snapshot, replaced_members, unlisted_members,
         marked_twins, continued_encryption, plain_on_purpose,
+        former_members, undated_before_restore, record_in_bucket, file_of_either_context,
         encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,

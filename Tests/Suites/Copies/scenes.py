@@ -162,20 +162,16 @@ def compacted_history_leads_to_a_backup(world):
     world.run("undelete", "--prefix", "/app/", says=["No such key", "pass a backup with --from"])
 
 
-def own_backups_come_first(world):
+def mixed_directory_is_refused(world):
     for name, cluster in ("1-production", world.here), ("2-staging", world.there), ("3-staging", world.there):
         cluster.put("/app/database", name)
         world.run("snapshot", "save", f"backups/{name}.db", on=cluster)
     world.here.delete("/app/")
     restore = {"from": "backups", "prefix": "/app/"}
-    world.step("restore-keys", restore)
+    world.step("restore-keys", restore, code=3, says=["1-production.db", "3-staging.db"])
+    assert not world.here.keys("/app/")
+    world.step("restore-keys", restore | {"from": "backups/1-production.db"})
     assert world.here.keys("/app/") == {"database": (b"1-production", 0)}
-    third = Cluster(world.folder, "third")
-    try:
-        world.step("restore-keys", restore, on=third, code=3, says=["1-production.db", "3-staging.db"])
-        assert not third.keys("/app/")
-    finally:
-        third.stop()
 
 
 def empty_source_prunes_nothing(world):
@@ -228,7 +224,7 @@ def restore_raises_the_revision(world):
 ALL = [
     short_leases_outlast_following, killed_mirror_leaves_no_permanent_key, lost_lease_is_copied_again,
     arguments_ask_for_permanent_keys, key_that_is_left_out_stays, named_key_gets_its_command,
-    forbidden_lease_costs_no_other_key, late_deletion_hides_no_accident, own_backups_come_first,
+    forbidden_lease_costs_no_other_key, late_deletion_hides_no_accident, mixed_directory_is_refused,
     empty_source_prunes_nothing, diff_hides_secrets_in_json, restore_raises_the_revision,
     compacted_history_leads_to_a_backup,
 ]

@@ -106,6 +106,9 @@ class _Handler(BaseHTTPRequestHandler):
     def _list(self) -> None:
         query = {name: values[0] for name, values in parse_qs(urlsplit(self.path).query, True).items()}
         prefix, entries = query.get("prefix", ""), {}
+        # As MinIO does.
+        if {".", ".."} & set(prefix.split("/")):
+            return self._respond(400, b"<Error><Code>XMinioInvalidResourceName</Code></Error>")
         for name, stored in sorted(self.server.objects.items()):
             bucket, key = name.split("/", 1)
             if bucket != self._name or not key.startswith(prefix) or "uploads" in query:

@@ -49,6 +49,8 @@ package struct BackupInventory: Sendable {
     var lastOfSeries: StoredBackup?
     /// The clusters of the series, this one first; empty if there is no other.
     var clusters: [StoredCluster] = []
+    /// Whether the store's policy keeps the run from seeing an adoption.
+    var hidesAdoptions = false
     /// What the run records about its retention; nil if the record has that already.
     package var record: RetentionRecord?
     /// False if hidden files cannot be listed, so that a marker would not be found again.
@@ -115,6 +117,7 @@ extension EarlierBackups {
             inventory.backups.append(backup)
         }
         inventory.foreign = sorting.foreign.map(backup)
+        inventory.hidesAdoptions = hidden.hidesAdoptions
         if !sorting.others.isEmpty {
             let own = NotedBackup(series.new, nil, cluster)
             inventory.clusters = ([[own]] + sorting.others).map { backups in

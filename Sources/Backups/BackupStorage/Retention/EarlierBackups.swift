@@ -71,6 +71,18 @@ package struct EarlierBackups: Sendable {
         knowsAllClusters ? sorting.others.map { series.time(of: BackupAddress($0[0].identity.path)) } : nil
     }
 
+    /// See ``BackupOwner/formerMembers``.
+    package var formerMembers: [UInt64] {
+        // The members from before a restore are joined by an adoption, which the operator can take back.
+        let owners = sorting.own.map(\.identity.owner)
+        let groups = ClusterGroups(owners + [cluster.owner], [])
+        var seen = cluster.owner.members
+        let all = owners.filter { groups.cluster(of: $0) == groups.cluster(of: cluster.owner) }
+            .flatMap { $0.formerMembers + $0.members.sorted() }.filter { seen.insert($0).inserted }
+        // Metadata has little room. Files of releases without the cluster ID have the earliest members.
+        return all.prefix(8) + all.dropFirst(8).suffix(24)
+    }
+
     /// Whether the metadata of the newest file proves that the series has only plain files.
     package var isPlain: Bool { laterFiles.isEmpty && !hasEncryptedNames && found.last?.facts?.endsPlainSeries == true }
 

@@ -5,8 +5,10 @@ struct HiddenFiles: Sendable {
     private(set) var names: [String] = []
     private(set) var adoptions: [Adoption] = []
     private(set) var records: [RetentionRecord] = []
-    /// Why the store's policy hides them; nil if they were listed.
+    /// Why the store's policy hides the markers and the records; nil if they were listed.
     private(set) var denial: BackupProblem?
+    /// Whether the policy hides the adoptions.
+    private(set) var hidesAdoptions = false
     /// Why they could not all be read, so that nothing may be deleted.
     private(set) var problem: BackupProblem?
 
@@ -28,15 +30,22 @@ struct HiddenFiles: Sendable {
 
     /// A policy can allow only the names of the backups, or only these and their markers.
     private mutating func list(beside series: BackupSeries, _ stores: BackupStores) async throws(BackupProblem) {
-        for start in [".", "." + series.prefix] {
-            do throws(BackupProblem) {
-                names = try await series.files(startingWith: start, stores).map(\.name)
-                denial = nil
-                return
-            } catch {
-                guard error.kind == .denied else { throw error }
-                denial = error
-            }
+        // MinIO rejects a prefix that is only a dot.
+        let start = series.prefix.isEmpty ? "" : "." + series.prefix
+        do throws(BackupProblem) {
+            names = try await series.files(startingWith: start, stores).map(\.name).filter { $0.hasPrefix(".") }
+        } catch {
+            guard error.kind == .denied else { throw error }
+            denial = error
+        }
+        hidesAdoptions = denial != nil
+        guard !Adoption.prefix.hasPrefix(start) else { return }
+        do throws(BackupProblem) {
+            names += try await series.files(startingWith: Adoption.prefix, stores).map(\.name)
+            hidesAdoptions = false
+        } catch {
+            guard error.kind == .denied else { throw error }
+            hidesAdoptions = true
         }
     }
 
@@ -66,7 +75,8 @@ struct HiddenFiles: Sendable {
             let afterwards =
                 Adoption.isName(file.lastName)
                 ? "and adopt the clusters again" : "and let the scheduled job record its retention again"
-            problem.advice = "let the job read that file. If it is corrupt, delete it, \(afterwards)"
+            problem.advice =
+                "let the job read that file, and exempt it from archiving. If it is corrupt, delete it, \(afterwards)"
             throw problem
         }
     }

@@ -69,9 +69,10 @@ extension RetentionPolicy {
             "\(folder.operand) has the backups of several clusters, so a restore cannot choose, and keep deletes only "
             + "this cluster's files. The newest backup of this cluster is \(own.words). The other "
             + "\(others.count == 1 ? "cluster has" : "clusters have") \(HumanValue.list(others.map(\.words)))"
+        let permission = inventory.hidesAdoptions ? "let the job list the hidden files \(Adoption.prefix)*, and " : ""
         let remedy = Remedy(
             help: "if another cluster writes there, give each cluster its own directory, such as backups/{context}, "
-                + "and move its files. If all are this cluster, as after a restore, adopt them",
+                + "and move its files. If all are this cluster, as after a restore, \(permission)adopt them",
             command: ["snapshot", "adopt", folder.operand]
                 + inventory.clusters.map { CommandWords.path(BackupAddress($0.newest).lastName) })
         return StepNote(Attention(.otherClusterBackups, cause, remedy: remedy))

@@ -76,7 +76,7 @@ package struct RetentionRecord: Sendable {
     init(reading file: BackupAddress, _ stores: BackupStores) async throws(BackupProblem) {
         let stored = try await Stored(reading: file, stores)
         guard let owner = BackupOwner(fields: stored.owner), stored.time < .max,
-            stored.numbers.values.allSatisfy((0...10_000).contains)
+            stored.numbers.allSatisfy({ RetentionSettings.Number(rawValue: $0) != nil && (0...10_000).contains($1) })
         else { throw BackupProblem(.damaged, "\(file) is corrupt") }
         self.file = file
         self.owner = owner

@@ -52,8 +52,22 @@ package struct BackupIdentity: Sendable, Hashable {
     /// Sorts the backups of one cluster.
     ///
     /// The times in the names decide if all backups have one, because revisions can go back after a restore. Otherwise,
-    /// the revisions do.
+    /// the revisions do, but only between two restores: the times order the clusters that an adoption has joined.
     package static func newestFirst(_ backups: [BackupIdentity]) -> [BackupIdentity] {
+        guard backups.contains(where: { $0.named == nil }) else { return sorted(backups) }
+        // A context can be renamed without a restore.
+        let owners = backups.map { BackupOwner(cluster: $0.owner.cluster, members: $0.owner.ids) }
+        let groups = ClusterGroups(owners, adoptions: [])
+        let lives = Dictionary(grouping: backups.indices) { groups.cluster(of: owners[$0]) }.values
+            .map { sorted($0.map { backups[$0] }) }
+        // A copy has a late date, so names count first.
+        func end(_ life: [BackupIdentity]) -> (Int64, String) {
+            (life.filter { $0.named != nil }.map(\.taken).max() ?? life[0].taken, life[0].path)
+        }
+        return lives.sorted { end($0) > end($1) }.flatMap(\.self)
+    }
+
+    private static func sorted(_ backups: [BackupIdentity]) -> [BackupIdentity] {
         let haveTimes = backups.allSatisfy { $0.named != nil }
         let sorted = backups.sorted { left, right in
             let leftTime = left.named ?? 0

@@ -6,6 +6,9 @@ package struct BackupOwner: Sendable, Hashable {
     package var cluster: UInt64?
     /// The IDs of the members.
     package var members: Set<UInt64>
+    /// The members that earlier backups of the series had and that have left since, the earliest first. They connect it
+    /// with old files that have no cluster ID, after retention has deleted the backups in between.
+    package var formerMembers: [UInt64] = []
     /// What tells members on localhost from others with the same IDs.
     package var marks: Set<UInt64>
     /// The context of the run that took the backup; nil if none was recorded.
@@ -35,7 +38,7 @@ package struct BackupOwner: Sendable, Hashable {
     }
 
     /// The IDs of the cluster and of its members. Both kinds are hashes, so they never meet by accident.
-    package var ids: Set<UInt64> { members.union(cluster.map { [$0] } ?? []) }
+    package var ids: Set<UInt64> { members.union(formerMembers).union(cluster.map { [$0] } ?? []) }
 
     /// False for a file that cannot be read, or that shows its cluster only when it is fetched or decrypted.
     package var isKnown: Bool { cluster != nil || !members.isEmpty }

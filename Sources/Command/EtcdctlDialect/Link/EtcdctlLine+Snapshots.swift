@@ -19,9 +19,11 @@ extension EtcdctlLine {
             throw ScriptForm.Failure(message: "could not open \(operands[0]): no such file or directory", code: 5)
         }
         var step = try step("snapshot", ["to": .literal(path)])
-        // Such a script encrypts the file itself, and may ignore a refusal.
-        let asksForEncryption = step.has("encrypt-for") || !settings.isEmpty && path.hasSuffix(".age")
-        if !asksForEncryption, !step.has("even-if-plain") { step.add("even-if-plain", .truth(true)) }
+        // A script may encrypt the file itself, and ignore a refusal. So only the file counts, and not its directory.
+        let expectsEncryption =
+            step.has("encrypt-for") || BackupAddress(path).objectionToPlainFile != nil
+            || EncryptedSeries.hasEncrypted(path: path)
+        if !expectsEncryption, !step.has("even-if-plain") { step.add("even-if-plain", .truth(true)) }
         step.complete = { step, client in
             guard let endpoint = client.endpoints.first else { return }
             let id = try await client.status(of: endpoint, options: CallOptions(waitsForReady: true)).memberID

@@ -7,18 +7,25 @@ extension Playbook {
     ///
     /// - Parameter scope: has the values of the inputs.
     func variableWithUnusedKey(in environment: HostEnvironment, _ scope: Scope) -> String? {
-        let keys = environment.variables.filter { $0.key.hasPrefix(InputDeclaration.variablePrefix) }
-            .mapValues(Self.publicKeys).filter { !$0.value.isEmpty }
+        let keys = environment.publicKeysOfInputs
         guard !keys.isEmpty else { return nil }
-        let used = Set(allSteps.flatMap { $0.textsOfArguments(in: scope) }.flatMap(Self.publicKeys))
+        let used = Set(allSteps.flatMap { $0.textsOfArguments(in: scope) }.flatMap(publicKeys))
         return keys.filter { !used.isSuperset(of: $0.value) }.keys.min()
     }
+}
 
-    /// The usual key has 62 characters, and those of plugins have more.
-    private static func publicKeys(in text: String) -> [String] {
-        text.lowercased().split { !$0.isLetter && !$0.isNumber }.filter { $0.hasPrefix("age1") && $0.count >= 62 }
-            .map(String.init)
+extension HostEnvironment {
+    /// The age public keys in the variables of inputs, by the names of those variables that have any.
+    package var publicKeysOfInputs: [String: [String]] {
+        variables.filter { $0.key.hasPrefix(InputDeclaration.variablePrefix) }.mapValues(publicKeys)
+            .filter { !$0.value.isEmpty }
     }
+}
+
+/// The usual key has 62 characters, and those of plugins have more.
+private func publicKeys(in text: String) -> [String] {
+    text.lowercased().split { !$0.isLetter && !$0.isNumber }.filter { $0.hasPrefix("age1") && $0.count >= 62 }
+        .map(String.init)
 }
 
 extension PlaybookStep {

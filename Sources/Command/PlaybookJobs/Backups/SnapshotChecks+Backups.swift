@@ -1,5 +1,6 @@
 import BackupStorage
 package import ClusterBackup
+import EtcdSnapshot
 package import PlaybookHost
 package import PlaybookRecord
 
@@ -35,7 +36,13 @@ extension SnapshotChecks.File {
             let gaps = (backup.choice?.moment?.history.gaps ?? []).filter { $0.upperBound < record.revision }.map {
                 "There is a gap: \(HumanValue.revisions($0)) cannot be restored."
             }
-            let notes = (record.notes ?? []) + doubts.filter { !$0.isLoss }.map(\.text) + gaps
+            let others = (backup.choice?.clusters.clusters ?? []).map(\.backups).filter { backups in
+                backups.contains(where: \.isHistory) && !backups.contains { $0.identity.path == backup.choice?.path }
+            }.map { backups in
+                let history = backups.first(where: \.isHistory)?.identity.path ?? ""
+                return "The history \(history) is of another cluster, and was not checked. To check it, name it."
+            }
+            let notes = (record.notes ?? []) + doubts.filter { !$0.isLoss }.map(\.text) + gaps + others
             record.notes = notes.isEmpty ? nil : notes
             let failure = (damage ?? doubts.first(where: \.isLoss).map { BackupProblem(.damaged, $0.text) }).map(
                 SessionFailure.init)

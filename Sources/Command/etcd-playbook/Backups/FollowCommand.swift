@@ -134,6 +134,12 @@ struct FollowCommand: ClusterCommand {
     private func continuousBackup(_ client: EtcdClient, _ output: CommandOutput) async throws(SessionFailure)
         -> ContinuousBackup
     {
+        if encryptFor.isEmpty, !evenIfPlain, let variable = output.environment.publicKeysOfInputs.keys.min() {
+            throw SessionFailure(
+                .refused, "the changes would not be encrypted, although \(variable) holds an age public key",
+                help: "follow has no inputs, so pass the key to --encrypt-for. To write plain files on purpose, add "
+                    + "--even-if-plain")
+        }
         let destination = BackupAddress(to)
         let stores = BackupStores(output)
         var settings = ContinuousBackup.Settings()

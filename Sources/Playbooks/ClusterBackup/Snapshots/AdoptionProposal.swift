@@ -20,6 +20,8 @@ package struct AdoptionProposal: Sendable {
         async throws(BackupProblem)
     {
         guard let folder = try await source.folder() else {
+            // A store denies the listing of a name that may be a file without a word. Here, it must be a directory.
+            _ = try await Adoption.all(in: source.address, source.reader.stores)
             throw BackupProblem(
                 .missing, "\(source.name) is not a directory of backups",
                 advice: "specify the directory, and then the backups in it whose clusters are one")
@@ -57,8 +59,8 @@ package struct AdoptionProposal: Sendable {
     private static func overlaps(among clusters: [FolderClusters.Cluster]) -> [String] {
         clusters.indices.flatMap { index in
             clusters[(index + 1)...].filter { $0.newest.taken > clusters[index].first }.map { older in
-                "the backups of \(clusters[index].newest.path) and \(older.newest.path) overlap in time, so these may be "
-                    + "two clusters that run side by side. If they are, move the files of one to another directory instead"
+                "the backups of the clusters of \(clusters[index].newest.path) and \(older.newest.path) overlap in "
+                    + "time, so these may run side by side. If they do, move the files of one to another directory instead"
             }
         }
     }
@@ -129,13 +131,17 @@ extension FolderClusters {
     fileprivate func clusters(named names: [String], in folder: String) throws(BackupProblem) -> [Cluster] {
         let all = clusters
         guard !all.isEmpty else {
-            throw BackupProblem(.missing, "no backup in \(folder) shows which cluster it is from")
+            throw BackupProblem(
+                .missing, "no backup in \(folder) shows which cluster it is from",
+                advice: "if another tool has encrypted them, add --decrypt-with")
         }
         var chosen: Set<Int> = []
-        for name in names {
+        // Such a file belongs to the clusters that it fits as soon as these are one.
+        let undecided = fittingSeveral
+        for name in names where !undecided.contains(where: { isName(name, of: $0) }) {
             let fitting = all.indices.filter { index in
                 all[index].backups.map(\.identity).contains { backup in
-                    isName(name, of: backup) || backup.owner.context == name
+                    isName(name, of: backup) || backup.owner.context == name || backup.memberNames.contains(name)
                         || UInt64(name, radix: 16).map(backup.owner.ids.contains) == true
                 }
             }
@@ -152,7 +158,8 @@ extension FolderClusters {
 
     /// Whether a word is the path of a backup, or its name in the directory.
     private func isName(_ name: String, of backup: BackupIdentity) -> Bool {
-        [BackupAddress(name), home.appending(String(name.trimmingPrefix("./")))].map(\.withoutSlash)
+        let name = String(name.trimmingPrefix("./"))
+        return [BackupAddress(name), BackupAddress("./" + name), home.appending(name)].map(\.withoutSlash)
             .contains(BackupAddress(backup.path))
     }
 }

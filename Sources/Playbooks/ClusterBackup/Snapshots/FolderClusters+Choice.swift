@@ -8,7 +8,14 @@ extension FolderClusters {
         let clusters = clusters
         guard clusters.count > 1, !source.mayBeMixed else { return }
         // Only a history has a moment.
-        let offered = clusters.compactMap { $0.backups.first { $0.isHistory || source.moment == nil }?.identity.path }
+        var offered = clusters.compactMap { $0.backups.first { $0.isHistory || source.moment == nil }?.identity.path }
+        var newer = ""
+        if source.moment == nil, let file = fittingSeveral.max(by: { $0.taken < $1.taken }),
+            file.taken > clusters[0].newest.taken
+        {
+            newer = ". \(file.path) is newer, and can be of several of them"
+            offered.insert(file.path, at: 0)
+        }
         let list = await records(source.reader.stores).map(\.words)
         let lines =
             ["name the backup that you mean:"] + offered.map(source.naming) + [
@@ -18,8 +25,14 @@ extension FolderClusters {
         throw BackupProblem(
             .database(.refused),
             "\(source.name) has the backups of several clusters, or from before and after a restore. The newest of "
-                + "each are \(HumanValue.list(list))",
+                + "each are \(HumanValue.list(list))\(newer)",
             advice: lines.joined(separator: "\n"))
+    }
+
+    /// The backups that fit several clusters, such as one without a context among those of two contexts.
+    var fittingSeveral: [BackupIdentity] {
+        let groups = groups()
+        return backups.map(\.identity).filter { $0.owner.isKnown && groups.cluster(of: $0.owner) == nil }
     }
 
     /// What lists and messages say about the clusters.

@@ -55,6 +55,7 @@ extension OpenedBackup {
         if choice == nil { noted = try? await stores.identity(of: backup, isExact: false).owner }
         owner.cluster = choice?.moment?.cluster ?? noted?.cluster
         owner.context = noted?.context
+        owner.marks.formUnion(noted?.marks ?? [])
         if !owner.ids.isDisjoint(with: cluster.ids), !owner.isApart(from: cluster) { return false }
         guard hasAllMembers || owner.cluster != nil else { return false }
         let groups =

@@ -36,10 +36,14 @@ struct PlainFileRule {
             throw refusal("\(plain), although the file that it replaces is")
         }
         if let variable = cluster.variableWithUnusedKey {
-            throw refusal("\(plain), although \(variable) holds an age public key, which no step of this run uses")
+            throw refusal(
+                "\(plain), although \(variable) holds an age public key, which no step of this run uses",
+                help: "pass the key on to encrypt-for, or to the input encrypt_for of a built-in playbook. If it is "
+                    + "meant for another job, unset the variable")
         }
         if !isKnownPlain {
             switch await search(stores) {
+            case .encrypted(address)?: throw refusal("\(plain), although the file that has this name now is")
             case .encrypted(let file)?: throw refusal("\(plain), although \(file) in the same directory is")
             case .plain?: encoding.continuesPlainSeries = BackupIdentity.hasTime(in: address.name)
             case .unknown?, nil: break
@@ -58,8 +62,10 @@ struct PlainFileRule {
         }.result ?? nil
     }
 
-    private func refusal(_ cause: String) -> StepFailure {
-        let help = "set encrypt-for, or the input encrypt_for of a built-in playbook, to an age public key"
+    private func refusal(
+        _ cause: String,
+        help: String = "set encrypt-for, or the input encrypt_for of a built-in playbook, to an age public key"
+    ) -> StepFailure {
         // No earlier step can change the reason.
         let failure = StepFailure(.refused, cause, help: help, restsOn: [])
             .offering(.init("even-if-plain", to: "write a plain file on purpose"))

@@ -16,6 +16,10 @@ extension Snapshot {
         var isPlain = false
         /// See `BackupNotes.otherClusters`.
         var otherClusters: [Timestamp]?
+        /// See `BackupOwner.formerMembers`.
+        var formerMembers: [UInt64] = []
+        /// The entry if the series has several clusters. It names the new file, so a failed step does not raise it.
+        var severalClusters: StepNote?
     }
 
     /// What a snapshot of this cluster says about itself. A run without retention records no context, because whoever
@@ -76,13 +80,14 @@ extension Snapshot {
         reading.policy.inventory.foreign = policy.inventory.foreign
         reading.isPlain = earlier.isPlain
         reading.otherClusters = earlier.otherClusters
+        reading.formerMembers = earlier.formerMembers
         // A recorded state can be older than the last backup. Single files of named members are no series of backups.
         if !cluster.isRecorded, settings != nil || from == nil {
             let loss =
                 policy.newLoss ?? policy.lossBeforeFirstBackup ?? (view.hasQuorum ? policy.missingComparison : nil)
             // A run without retention tells of other clusters only with the first backup of its own.
-            let others = settings != nil || policy.inventory.backups.isEmpty ? policy.severalClusters : nil
-            [loss, others].compactMap(\.self).forEach(cluster.add)
+            if settings != nil || policy.inventory.backups.isEmpty { reading.severalClusters = policy.severalClusters }
+            if let loss { cluster.add(loss) }
         }
         return reading
     }

@@ -139,6 +139,8 @@ struct Snapshot: Action {
         var notes: BackupNotes
         var encoding: BackupEncoding
         var stores: BackupStores
+        /// See `SeriesReading.severalClusters`.
+        var severalClusters: StepNote?
 
         /// The size of the database.
         var size: ByteSize { ByteSize(sources[0].status?.dbSize ?? 0) }
@@ -179,9 +181,11 @@ struct Snapshot: Action {
             } else { format.encoding }
         var notes = notes(of: view, revision: source.status?.revision ?? 0, keys: keys, cluster)
         notes.otherClusters = series.otherClusters
+        notes.owner.formerMembers = series.formerMembers
+        if cluster.isPlanning, let entry = series.severalClusters { cluster.add(entry) }
         return Observation(
             sources: sources, policy: series.policy, freeBytes: free, saved: saved, notes: notes, encoding: encoding,
-            stores: stores)
+            stores: stores, severalClusters: series.severalClusters)
     }
 
     /// Explains a failure by a file that was there first, if there is one.
@@ -259,6 +263,7 @@ struct Snapshot: Action {
             throw job.result == nil && seen.saved == nil ? await explained(failure, seen, executor.reader) : failure
         }
         await job.recordRetention()
+        if let entry = seen.severalClusters { job.report(entry) }
         // The policy can spare a backup after all, if a marker cannot be written or another backup has gone for room.
         for effect in prediction.effects where effect.id != Self.effectID && !job.tried.contains(effect.id) {
             executor.withdraw(effect)

@@ -13,7 +13,6 @@ extension RebuildRun {
         guard !executor.reader.isRehearsal else { return }
         let members = seen.layout.kept.map { RestoredCluster.Member(name: $0.name, peerURLs: $0.peerURLs) }
         guard let new = (try? RestoredCluster(members, token: proof.token)).map({ BackupOwner($0) }) else { return }
-        var problem = ""
         if let directory = seen.backup?.directory, let from = step.from,
             case let replaced = replacedCluster.filter(directory.hasBackup), !replaced.isEmpty
         {
@@ -23,12 +22,12 @@ extension RebuildRun {
                     try await Adoption(replaced + [new]).write(in: directory.home, stores)
                 }
                 return executor.note("the new cluster has adopted the backups of the old one, as \(file) records")
-            } catch { problem = "the adoption of the backups cannot be recorded: \(error.message). " }
+            } catch { executor.note("the adoption of the backups cannot be recorded: \(error.message)") }
         }
         let command =
             seen.backup?.adoption(by: new)
             ?? ["snapshot", "adopt", "BACKUP-DIRECTORY"] + new.adoptionFlags
-        executor.note(problem + OpenedBackup.advice(toAdopt: command))
+        executor.note(OpenedBackup.advice(toAdopt: command))
     }
 
     /// The old cluster, as its members and their disks have shown it.

@@ -133,7 +133,9 @@ struct RebuildRun: Sendable {
         var snapshot = try await step.saving(executor.reader)
         // An interrupted run may have saved an earlier state under this name.
         snapshot.overwrite = !executor.reader.earlierCalls.isEmpty
-        let found = try await snapshot.observe(executor.reader)
+        var found = try await snapshot.observe(executor.reader)
+        // Each rebuild gives new IDs, so the copies of two rebuilds are always those of several clusters.
+        found.severalClusters = nil
         _ = try await snapshot.act(found, try snapshot.predict(found), through: executor)
         executor.note(
             "the state before this run is also saved as a snapshot; to restore it, repeat this rebuild with "

@@ -145,9 +145,10 @@ extension Command {
             for day in 1...4 { (try await save(day, keep: 4)).expect(0) }
             isFull.isSet = true
             (try await save(5, keep: 4)).expect(1, "no space left")
-            #expect(server.objects.count == 4)
+            var backups: [String] { server.objects.keys.filter { !$0.contains(".retention-") }.sorted() }
+            #expect(backups.count == 4)
             (try await save(5, keep: 2)).expect(1, "has deleted 2 old snapshots")
-            #expect(server.objects.keys.sorted() == ["etcd-20200103T000000Z.db", "etcd-20200104T000000Z.db"])
+            #expect(backups == ["etcd-20200103T000000Z.db", "etcd-20200104T000000Z.db"])
         }
     }
 

@@ -123,7 +123,8 @@ struct EtcdctlTests {
         "A directory with the backups of several clusters is refused, and a named history is used", .needs(.v35),
         arguments: [
             "two_histories", "history_beside_snapshot", "adopted_history", "denied_snapshot", "replaced_members",
-            "unlisted_members", "marked_twins",
+            "unlisted_members", "marked_twins", "former_members", "undated_before_restore", "record_in_bucket",
+            "file_of_either_context",
         ])
     func mixedDirectories(name: String) async throws { try await EtcdctlTrial.run(name) }
 

@@ -64,6 +64,7 @@ struct ShippedPlaybookRunTests {
                 try await Task.sleep(for: .milliseconds(1_100))  // the names tell seconds apart
             }
             let files = try FileManager.default.contentsOfDirectory(atPath: folder.file("b"))
+                .filter { !$0.contains(".retention-") }
             #expect(files.count == 2, "\(files)")
             let status = try await ToolRun.run(
                 try EtcdBinary.system.tool("etcdctl"), ["snapshot", "status", folder.file("b/\(files[0])")],

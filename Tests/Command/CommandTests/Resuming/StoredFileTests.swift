@@ -144,7 +144,8 @@ extension Command {
             for (keys, isKept) in [(12, false), (1, true)] {
                 let stored = try StoredCopy(version)
                 let recipient = try #require(StoredCopy.recipient)
-                let encryption = suffix.hasSuffix(".age") ? ", encrypt-for: [\(recipient)]" : ""
+                // The stored series has a plain and an encrypted file.
+                let encryption = suffix.hasSuffix(".age") ? ", encrypt-for: [\(recipient)]" : ", even-if-plain: true"
                 let arguments = "to: 'counted/etcd-${{ run.stamp }}.\(suffix)', compress: true, keep: 1\(encryption)"
                 try stored.folder.playbook("keep", "  - {action: snapshot, with: {\(arguments)}}")
                 try await StoredCopy.onItsCluster(["--advertise-client-urls=http://127.0.0.1:2"]) { client, endpoint in

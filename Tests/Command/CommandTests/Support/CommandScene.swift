@@ -128,6 +128,7 @@ struct CommandScene {
             ],
             "snapshot export": [Use("snapshot export secret.age --to keys.json \(key)", writes: "keys.json")],
             "snapshot list": [Use("snapshot list place")],
+            "snapshot adopt": [Use("snapshot adopt place --new 1,2 --yes \(key)", writes: "place")],
             "snapshot fetch": [Use("snapshot fetch shop/backup etcd.db --to plain.db", code: 73)],
             "snapshot changes": [Use("snapshot changes place --prefix app/ \(key)")],
             "diff": [Use("diff secret.age --values \(key)")],

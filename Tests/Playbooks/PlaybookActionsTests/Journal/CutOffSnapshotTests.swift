@@ -14,8 +14,10 @@ extension OnRealClusters {
 
         init() throws { folder = try TemporaryFolder(prefix: "etcd-sandbox-cut-off") }
 
+        /// All files but the record of the retention.
         private var names: [String] {
             ((try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []).sorted()
+                .filter { !$0.contains(".retention-") }
         }
 
         private func make(_ names: String...) {

@@ -121,7 +121,7 @@ def after_kill(cluster, volume):
     assert (volume.path / f".{series.path(1).name}.before-mass-deletion").exists()
     series.path(1).unlink()
     series.save(8)
-    assert not list(volume.path.glob(".killed-*"))
+    assert not list(volume.path.glob(".killed-2*"))
 
 
 def periods(cluster, volume):
@@ -196,7 +196,7 @@ def slow_decline(cluster, volume):
         fill(cluster, "/jobs/", keys)
         series.save(day)
     assert series.days() == [1, 7, 8], series.days()
-    assert [path.name for path in volume.path.glob(".slow-*")] == [f".{series.path(1).name}.before-mass-deletion"]
+    assert [path.name for path in volume.path.glob(".slow-2*")] == [f".{series.path(1).name}.before-mass-deletion"]
     for day in range(9, 13):
         series.leave(0.5, like=day - 1)
         series.save(day)
@@ -293,7 +293,8 @@ def undeletable(cluster, _volume):
     store.undeletable = set(store.objects)
     assert list(series.save(2, keep=1, code=77)["told"]) == ["retention-failed"] and series.days() == [1, 2]
     store.undeletable, store.quota = set(), float("inf")
-    assert not series.save(3, keep=1)["told"] and len(store.objects) == 1, list(store.objects)
+    assert not series.save(3, keep=1)["told"]
+    assert len([name for name in store.objects if ".retention-" not in name]) == 1, list(store.objects)
     store.stop()
 
 
@@ -377,11 +378,11 @@ def turned_off(cluster, volume):
         series.save(day, queue=day != 2)
     assert series.days() == [1, 3]
     assert not series.save(4, "detect-mass-deletion=false", queue=False)["notes"] and series.days() == [4]
-    assert not list(volume.path.glob(".queue-*")), "a marker has outlived its backup"
+    assert not list(volume.path.glob(".queue-2*")), "a marker has outlived its backup"
     for has_queue in True, False:
         series.save(5, "overwrite=true", queue=has_queue)
         cluster.tool("run", "backup", "--set", "keep=1", "--set", "detect_mass_deletion=false")
-    assert len(os.listdir(cluster.folder / "backups")) == 1
+    assert len([name for name in os.listdir(cluster.folder / "backups") if ".retention-" not in name]) == 1
 
 
 def grown(cluster, volume):
@@ -399,8 +400,8 @@ def room():
     with Cluster() as cluster, Volume(cluster.folder / "volume") as volume:
         add_ballast(cluster)
         in_order(Series(cluster, volume, "plain", "keep=2"), refusal=3)
-        in_order(Series(cluster, volume, "secret", "keep=2", f"encrypt-for={RECIPIENT}"), refusal=3)
         in_order(Series(cluster, volume, "small", "keep=2", "compress=true"), refusal=1)
+        in_order(Series(cluster, volume, "secret", "keep=2", f"encrypt-for={RECIPIENT}"), refusal=3)
         for scene in (
             left_over, only_if_enough, after_kill, periods, room_for_periods, replaced_in_period, only_one,
             slow_decline, unmarked_loss, fullest, without_markers, undeletable, bucket, minio_quota, late_count,

@@ -111,12 +111,12 @@ def is_encrypted(content):
 
 def continued_encryption():
     """Neither another name, nor a restore, nor a restart of `follow` turns encrypted backups into plain ones."""
-    refused = {"code": 3, "says": "To stop encrypting on purpose"}
+    refused = {"code": 3, "says": "even-if-plain"}
     with Cluster() as cluster, Cluster() as other:
         cluster.tool("snapshot", "save", "named/", f"encrypt-for={RECIPIENT}", "compress=true")
         time.sleep(1)
         cluster.tool("snapshot", "save", "named/", **refused)
-        cluster.tool("snapshot", "save", "named/", "--endpoints", other.urls[0])
+        cluster.tool("snapshot", "save", "named/", "--endpoints", other.urls[0], **refused)
 
         process, _ = cluster.follow(TOOL, "follow", "--to", "followed", "--encrypt-for", RECIPIENT)
         eventually("a snapshot is stored", lambda: list(cluster.folder.glob("followed/*/snapshots/0*.db")))
@@ -127,32 +127,44 @@ def continued_encryption():
 
         night(cluster, *ENCRYPTED)
         restore_with_new_id(cluster)
-        cluster.tool("run", "backup", **refused)
+        cluster.tool("run", "backup", code=3, says="even_if_plain")
 
         (cluster.folder / "caller.yaml").write_text(
             "version: 2\nname: caller\nsteps: [{include: 'built-in:backup', with: {folder: called}}]\n"
         )
         cluster.env["ETCD_PLAYBOOK_INPUT_ENCRYPT_FOR"] = RECIPIENT
-        cluster.tool("run", "caller.yaml", "--quiet", says="does not reach the called playbook")
+        cluster.tool("run", "caller.yaml", "--quiet", code=3, says="ETCD_PLAYBOOK_INPUT_ENCRYPT_FOR holds an age public")
+        assert not files(cluster, "called")
+        cluster.tool("follow", "--to", "plain", code=3, says="ETCD_PLAYBOOK_INPUT_ENCRYPT_FOR holds an age public")
 
 
 def plain_on_purpose():
-    """A plain series can lie beside an encrypted one, and the link saves whatever etcdctl would save."""
+    """A plain series can lie beside an encrypted one, and no directory stops the link."""
     with Cluster() as cluster:
         for day in 1, 2:
+            cluster.tool("snapshot", "save", f"both/plain-2026010{day}T000000Z.db")
             cluster.tool("snapshot", "save", f"both/etcd-2026010{day}T000000Z.db.age", f"encrypt-for={RECIPIENT}")
-            cluster.tool("snapshot", "save", f"both/etcd-2026010{day}T000000Z.db")
+        cluster.tool("snapshot", "save", "both/etcd-20260103T000000Z.db", code=3, says="would not be encrypted")
+        cluster.tool("snapshot", "save", "both/etcd-20260103T000000Z.db", "even-if-plain=true")
 
         cluster.tool("snapshot", "save", "one/etcd-20260101T000000Z.db", f"encrypt-for={RECIPIENT}")
-        for name in "one/etcd-20260102T000000Z.db", "one/other.db.age":
-            cluster.tool("snapshot", "save", name, code=3, says="would not be encrypted")
-            cluster.tool("etcdctl", "snapshot", "save", name)
-            assert not is_encrypted((cluster.folder / name).read_bytes())
+        name = "one/etcd-20260102T000000Z.db"
+        cluster.tool("snapshot", "save", name, code=3, says="would not be encrypted")
+        cluster.tool("etcdctl", "snapshot", "save", name)
+        assert not is_encrypted((cluster.folder / name).read_bytes())
+        # The script encrypts that file in its place, and replaces it on the next night.
+        (cluster.folder / name).write_bytes(b"age-encryption.org/v1\n")
+        cluster.tool("etcdctl", "snapshot", "save", name)
+
+        for name in "one/other.db.age", "one/etcd-20260101T000000Z.db":
+            ended = cluster.run(TOOL, "etcdctl", "snapshot", "save", name)
+            assert ended.returncode and b"would not be encrypted" in ended.stderr, ended
+        assert is_encrypted((cluster.folder / name).read_bytes()) and not (cluster.folder / "one/other.db.age").exists()
 
 
 def encryption():
     with Cluster() as cluster, Cluster() as other, Store(cluster) as store:
-        cluster.tool("snapshot", "save", "plain.db.age", code=3, says="choose a name without that ending")
+        cluster.tool("snapshot", "save", "plain.db.age", code=3, says="would not be encrypted")
         assert not (cluster.folder / "plain.db.age").exists()
         bucket = "--set", "folder=s3://backups/prod"
         for place in (), bucket:
@@ -160,13 +172,14 @@ def encryption():
             night(cluster, *place, *ENCRYPTED)
             for command in "run", "plan":
                 refusal = command, "backup", *place, "--set", "encrypt_for="
-                cluster.tool(*refusal, code=3, says="To stop encrypting on purpose")
+                cluster.tool(*refusal, code=3, says="even_if_plain")
         for contents in store.backups(), [file.read_bytes() for file in files(cluster)]:
             assert list(map(is_encrypted, contents)) == [False, True]
 
-        # The plain backups of a neighbour are neither refused, nor do they hide the encrypted one.
+        # The plain backups that a neighbour takes on purpose do not hide the encrypted one.
+        cluster.tool("run", "backup", "--endpoints", other.urls[0], code=3, says=files(cluster)[1].name)
         for _ in range(2):
-            night(cluster, "--endpoints", other.urls[0])
+            night(cluster, "--endpoints", other.urls[0], "--set", "even_if_plain=true")
         cluster.tool("run", "backup", code=3, says=files(cluster)[1].name)
         # Neither does a clock that was ahead, or a copy without metadata.
         files(cluster)[1].rename(cluster.folder / "backups/etcd-29990101T000000Z.db")
@@ -174,7 +187,8 @@ def encryption():
         store.objects[max(store.objects)].metadata.clear()
         cluster.tool("run", "backup", *bucket, code=3, says=max(store.objects))
 
-        files(cluster)[-1].unlink()
+        for file in files(cluster)[1:]:
+            file.unlink()
         assert not night(cluster)
         store.is_write_only = True
         assert list(night(cluster, *bucket)) == ["retention-failed"] and len(store.backups()) == 3
@@ -256,7 +270,7 @@ def late_losses():
         # The marker moves to an older file if the marked one is deleted. That is no new loss.
         shutil.copyfile(second, first)
         second.unlink()
-        assert not night(cluster, "--set", "keep=1")
+        assert not night(cluster, "--set", "keep=1", "--set", "keep_daily=0")
         assert first.with_name(f".{first.name}.before-mass-deletion").exists()
 
         bucket = "--set", "folder=s3://backups/prod"
@@ -277,37 +291,34 @@ def new_identity():
         places = ("--set", "folder=volume"), ("--set", "folder=s3://backups/prod", *ENCRYPTED)
         assert not any(night(cluster, *place) for place in places)
         restore_with_new_id(cluster)
-        for place in places:
-            message = night(cluster, *place).pop("other-cluster-backups")
-            assert "keep never deletes the 1 file" in message and "no sign" in message, message
-            assert not night(cluster, *place)
+        for place in places * 2:
+            told = night(cluster, *place)
+            assert list(told) == ["other-cluster-backups"], told
         original, _, full = files(cluster, "volume")
 
-        volume.leave(space(full) / 2)
-        cluster.tool("run", "backup", *places[0], code=3, says=f"before a restore: volume/{original.name}")
-        volume.hold(32 << 20)
+        oldest = min(name for name in store.objects if "/." not in name)
         store.quota = 0
-        cluster.tool("run", "backup", *places[1], code=1, says=f"before a restore: s3://{min(store.objects)}")
+        cluster.tool("run", "backup", *places[1], code=1, says=f"before a restore: s3://{oldest}")
         store.quota = float("inf")
 
         original.unlink()
-        del store.objects[min(store.objects)]
+        del store.objects[oldest]
         start_empty(cluster)
         for place in places:
             told = night(cluster, *place)
-            assert list(told) == ["mass-deletion"] and "Most of their keys are missing" in told["mass-deletion"], told
+            assert set(told) == {"mass-deletion", "other-cluster-backups"}, told
+            assert "most keys of the newest backup are missing" in told["mass-deletion"], told
+        step = "{action: restore, with: {from: volume, data-dir: by-step}}"
+        (cluster.folder / "restore.yaml").write_text(f"version: 2\nname: restore\nsteps: [{step}]\n")
+        cluster.tool("run", "restore.yaml", "--yes", "--quiet", code=3, says=full.name)
+        cluster.tool("snapshot", "restore", "volume", "--data-dir", "copy", "--quiet", code=3, says=full.name)
+
+        # After the adoption, the backup from before the empty start is held, and each restore names it.
+        cluster.tool("snapshot", "adopt", "volume", "--yes", says=full.name)
         for number in range(2):
-            step = f"{{action: restore, with: {{from: volume, data-dir: by-step-{number}}}}}"
-            (cluster.folder / "restore.yaml").write_text(f"version: 2\nname: restore\nsteps: [{step}]\n")
-            cluster.tool("run", "restore.yaml", "--yes", "--quiet", says=full.name)
             cluster.tool("snapshot", "restore", "volume", "--data-dir", f"copy-{number}", "--quiet", says=full.name)
             assert not night(cluster, *places[0], "--set", "keep=2") and full.exists()
-
-        # The only backup of a neighbour is the newest one, but its keys do not belong into this cluster.
-        with Cluster() as other:
-            fill(other, "/app/", 3)
-            night(cluster, *places[0], "--endpoints", other.urls[0])
-        cluster.tool("do", "restore-keys", "prefix=/app/", "from=volume", code=1, says="has no such key")
+        cluster.tool("run", "restore.yaml", "--yes", says=full.name)
 
 
 def reading():

@@ -290,7 +290,9 @@ class Year:
         told = [entry["code"] for entry in entries]
         losses = [code for code in told if code != "deleted-for-room"]
         expect("each loss is told", not self.untold or self.untold in losses, entries)
-        expect("nothing else is told, and no loss again", losses in ([], [self.untold]), entries)
+        expect("several clusters are told each night", ("other-cluster-backups" in told) == bool(self.foreign), entries)
+        news = [code for code in losses if code != "other-cluster-backups"]
+        expect("nothing else is told, and no loss again", news in ([], [self.untold]), entries)
         was_short = free < 1.1 * self.largest and not gone.isdisjoint([self.last, *self.before_losses])
         expect("a night without trouble is silent", was_short or "deleted-for-room" not in told, entries)
         # Such a backup goes for no other reason.

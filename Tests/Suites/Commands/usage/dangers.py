@@ -261,10 +261,10 @@ def several_clusters(cluster):
         "{action: restore-keys, with: {from: shared, keys: [/address]}}", 3, "cluster",
         lambda: bool(cluster.ctl("get", "/address")) or exported.exists(),
         {
-            "do restore-keys from=shared keys=/address": "from=shared/one.db or from=shared/two.db",
+            "do restore-keys from=shared keys=/address": "set from=shared/two.db",
             "undelete /address --from shared --yes": "--from shared/two.db",
-            "snapshot export shared --to keys.json": "specify only shared/two.db",
-            "diff shared": "specify only shared/two.db",
+            "snapshot export shared --to keys.json": "snapshot export shared/two.db --to keys.json",
+            "diff shared": "diff shared/two.db",
         }, "from: shared/two.db", reset=forget)
 
     (cluster.folder / "stopped").mkdir()

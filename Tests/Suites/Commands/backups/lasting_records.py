@@ -1,0 +1,89 @@
+"""What a series records about its cluster and its retention still counts after files have gone or were added by hand."""
+
+import json
+import time
+from dataclasses import replace
+
+from backups.mixed_directories import count_clusters, move_member
+from backups.series import Store, files, night
+from launcher import kill
+from world import Cluster
+
+
+def former_members():
+    """An old file without a cluster ID stays this cluster's after retention has deleted each backup of its member."""
+    with Cluster() as cluster:
+        (cluster.folder / "backups").mkdir()
+        cluster.ctl("snapshot", "save", "backups/before-upgrade-20200101T000000Z.db")
+        night(cluster, "--set", "keep=1")
+        move_member(cluster)
+        for _ in range(3):
+            assert not night(cluster, "--set", "keep=1")
+            assert len(files(cluster)) == 1 and count_clusters(cluster, "backups") == 1
+
+
+def undated_before_restore():
+    """A file without a time in its name must not make the highest revision win across an adopted restore."""
+    with Cluster() as cluster:
+        cluster.ctl("snapshot", "save", "early.db")
+        for _ in range(5):
+            cluster.ctl("put", "/key", "rolled back")
+        cluster.tool("snapshot", "save", "backups/by-hand.db")
+        night(cluster)
+        kill(cluster.members[0])
+        (cluster.folder / "m0").rename(cluster.folder / "old")
+        cluster.tool("snapshot", "restore", "early.db", "--data-dir", "m0", "--bump-revision", "0")
+        cluster.start(0)
+        cluster.wait()
+        cluster.ctl("put", "/key", "current")
+        time.sleep(1)
+        assert "other-cluster-backups" in night(cluster)
+        cluster.tool("snapshot", "adopt", "backups", "--yes", says="the revision fell")
+        # The fall makes the choice ambiguous, and the refusal offers the newest backup.
+        cluster.tool("snapshot", "export", "backups", "--to", "-", code=3, says=f"only backups/{files(cluster)[-1].name}")
+        assert not night(cluster)
+        cluster.ctl("del", "/key")
+        cluster.tool("do", "restore-keys", "from=backups", "keys=/key", "--yes")
+        assert cluster.ctl("get", "/key") == b"/key\ncurrent\n"
+
+
+def record_in_bucket():
+    """The record is not archived with the backups, and one with a misspelled number deletes nothing."""
+    with Cluster() as cluster, Store(cluster) as store:
+        classes = {}
+
+        class Handler(store.RequestHandlerClass):
+            def do_PUT(self):
+                classes[self._name] = self.headers["x-amz-storage-class"]
+                super().do_PUT()
+
+        store.RequestHandlerClass = Handler
+        cluster.env["ETCD_PLAYBOOK_S3_STORAGE_CLASS"] = "GLACIER"
+        bucket = "--set", "folder=s3://backups/prod"
+        assert not night(cluster, *bucket, "--set", "keep=5", "--set", "keep_monthly=12")
+        (record,) = (name for name in store.objects if ".retention-" in name)
+        assert classes.pop(record) is None and list(classes.values()) == ["GLACIER"], classes
+
+        stored = store.objects[record]
+        assert json.loads(stored.data)["numbers"] == {"keep": 5, "keep-monthly": 12}
+        store.objects[record] = replace(stored, data=stored.data.replace(b"keep-monthly", b"keep_monthly"))
+        assert list(night(cluster, *bucket, "--set", "keep=1")) == ["retention-failed"] and len(store.backups()) == 2
+
+
+def file_of_either_context():
+    """The backups of a job without a context fit two contexts. The refusal offers them, and the entry's command works."""
+    with Cluster() as cluster:
+        contexts = "".join(f"  {name}: {{endpoints: ['{cluster.urls[0]}']}}\n" for name in ("prod", "production"))
+        path = cluster.folder / ".config/etcd-playbook/contexts.yaml"
+        path.parent.mkdir(parents=True)
+        path.write_text(f"contexts:\n{contexts}")
+        endpoints = cluster.env.pop("ETCDCTL_ENDPOINTS")
+        for name in "prod", "production":
+            night(cluster, "--context", name)
+        time.sleep(1)
+        report = json.loads(cluster.tool("run", "backup", "--endpoints", endpoints, "--format", "json"))
+        cluster.tool("snapshot", "export", "backups", "--to", "-", code=3, says=files(cluster)[-1].name)
+        (entry,) = report["attention"]
+        words = entry["command"][entry["command"].index("snapshot") :]
+        cluster.tool(*words, "--yes")
+        assert count_clusters(cluster, "backups") == 1
