@@ -77,7 +77,9 @@ struct ContinuousBackupTests {
                         }
                     }
                     #expect(trial.news.contains { $0.contains("a new history begins") })
-                    #expect(try await trial.value(of: "k", .newest) == "other")
+                    await #expect(throws: BackupProblem.self) { try await trial.value(of: "k", .newest) }
+                    let history = try #require(try await trial.store()?.histories.last)
+                    #expect(try await trial.value(of: "k", .newest, in: history.address) == "other")
                 }
             }
         }
@@ -281,13 +283,13 @@ struct ContinuousBackupTrial: Sendable {
         }
     }
 
-    func database(_ moment: Moment) async throws -> EtcdDatabase {
-        try await OpenedBackup.open(BackupSource("\(address)", at: moment, BackupReader(stores))).read { $0 }
+    func database(_ moment: Moment, in history: BackupAddress? = nil) async throws -> EtcdDatabase {
+        try await OpenedBackup.open(BackupSource("\(history ?? address)", at: moment, BackupReader(stores))).read { $0 }
     }
 
-    func value(of key: String, _ moment: Moment) async throws -> String? {
+    func value(of key: String, _ moment: Moment, in history: BackupAddress? = nil) async throws -> String? {
         var value: String?
-        try await database(moment).forEachKey(prefix: Array(key.utf8)) { pair in
+        try await database(moment, in: history).forEachKey(prefix: Array(key.utf8)) { pair in
             value = String(decoding: pair.value, as: UTF8.self)
         }
         return value

@@ -59,7 +59,7 @@ struct NightlyTests {
                 environment: trouble == .loginRefused ? ["ETCDCTL_USER": "root:wrong"] : [:])
             ended.expect(trouble.exitCode)
             let backups = (try? FileManager.default.contentsOfDirectory(atPath: folder.file("backups"))) ?? []
-            #expect(backups.count == (trouble.allowsBackup ? 1 : 0), "\(ended)")
+            #expect(backups.count { !$0.contains(".retention-") } == (trouble.allowsBackup ? 1 : 0), "\(ended)")
             #expect(hook.calls.count == 1, "\(ended)")
             #expect(hook.calls.first?.body.contains("\"playbook\":\"nightly\"") == true)
             (try await folder.run("history", "--state-dir", "state")).expect(0, "nightly")
