@@ -10,6 +10,8 @@ package struct BackupFolder: Sendable {
     package var followed: ContinuousBackupStore?
     /// What could not be read, so that backups may be missing here. ``BackupStores/noteGap(_:)`` was told of each.
     package var gaps: [String] = []
+    /// Those of the gaps that are single files.
+    package var skipped: [SkippedFile] = []
     /// Files that may be backups, and that are used only if they are named.
     package var aside: [Aside] = []
     /// The hidden files that say which of its clusters are one.
@@ -80,7 +82,8 @@ extension BackupStores {
 
     private func content(of address: BackupAddress, _ listing: Listing) async throws(BackupProblem) -> BackupFolder {
         var folder = BackupFolder(
-            backups: [], followed: ContinuousBackupStore(address, listing.files), gaps: listing.gaps)
+            backups: [], followed: ContinuousBackupStore(address, listing.files), gaps: listing.gaps,
+            skipped: listing.skipped)
         let start = address.appending("").name.count
         var others: [BackupAddress] = []
         for file in listing.files.map({ address.naming($0.name) }) where folder.followed?.contains(file) != true {
@@ -103,6 +106,7 @@ extension BackupStores {
                 folder.aside.append(.init(address: file, reason: archive.words(about: "\(file)")))
             case .absent: break
             case .unreadable(let reason):
+                folder.skipped.append(SkippedFile("\(file)", reason: "cannot be read"))
                 folder.gaps.append(
                     "\(reason); the file is skipped, although it may be a backup. Check its permissions and its disk")
             }

@@ -35,6 +35,14 @@ public final class EtcdDatabase: Sendable {
         lost = nil
     }
 
+    /// A whole database, with as much of its log as can be read.
+    init(salvagingLogOf database: EtcdDatabase) {
+        file = database.file
+        changes = database.changes
+        log = database.log
+        lost = []
+    }
+
     /// The database alone.
     init(_ file: BoltFile, lost: [String]? = nil) {
         self.file = file

@@ -5,11 +5,16 @@ import SystemTools
 /// The operator's kubectl, in the context and the namespace of a StatefulSet or a job.
 package struct Kubectl: Sendable {
     var name: StatefulSetName
-    let environment: [String: String]
+    package let environment: [String: String]
 
     package init(name: StatefulSetName, environment: [String: String]) {
         self.name = name
-        self.environment = environment
+        self.environment = Self.environment(from: environment)
+    }
+
+    /// The variables for a program that opens the way to a cluster. Those of AWS stay, because a login to EKS needs them.
+    package static func environment(from variables: [String: String]) -> [String: String] {
+        variables.filter { !$0.key.hasPrefix("RCLONE_") }
     }
 
     package struct Failure: Error, CustomStringConvertible {

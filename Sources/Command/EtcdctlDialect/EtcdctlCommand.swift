@@ -69,6 +69,7 @@ package struct EtcdctlCommand: Sendable {
         var step = step
         var flags = flags
         flags.lockWait = LockWait(parent: typed.environment[LockWait.parentVariable])
+        flags.failureIfUnchanged = spelling.reply?.typedFailure?(line)
         if ["put", "del", "lease"].contains(spelling.command) {
             // Applications write at the same time, and as users who may access only their own keys.
             step.needsLock = false
@@ -85,10 +86,9 @@ package struct EtcdctlCommand: Sendable {
         let printsLines = printsLines(typed)
         guard let record = try await step.run(printsLines ? typed.reportingToErrors : typed, flags) else { return }
         let output = CommandOutput(silentFor: typed)
-        // Without the report, nothing would say that a password was not set, a lease was not there, or all members
-        // were skipped.
+        // Without the report, nothing would say that a lease was not there, or that all members were skipped.
         if printsLines, typed.output.messages == .warnings,
-            ["user add", "lease revoke", "defrag"].contains(spelling.name),
+            ["lease revoke", "defrag"].contains(spelling.name),
             record.madeChanges.isEmpty
         {
             for note in record.steps.flatMap(\.notes) where !note.isWarning { output.warnEvenIfQuiet(note.text) }

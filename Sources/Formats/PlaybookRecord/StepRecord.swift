@@ -88,6 +88,8 @@ package struct StepRecord: Sendable {
         case refused
         /// It is unknown whether it was applied.
         case unknown
+        /// Its run is still going on. Only `history` shows this, and no journal has it.
+        case running
         /// The run ended before this step.
         case notReached = "not-reached"
     }

@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -31,6 +32,7 @@ static void reset_signals(void) {
 __attribute__((noinline)) static int become(const spawn_request *request, pid_t parent) {
     if (request->place == SPAWN_OWN_GROUP && setpgid(0, 0) != 0) return errno;
     if (request->place == SPAWN_OWN_SESSION && setsid() < 0) return errno;
+    if (request->is_private) umask(077);
     if (request->death_signal) {
         if (prctl(PR_SET_PDEATHSIG, request->death_signal) != 0) return errno;
         // The parent may have been killed before the signal was set.

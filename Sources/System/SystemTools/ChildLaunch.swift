@@ -38,6 +38,8 @@ package struct ChildLaunch: Sendable {
     package var deathSignal = SIGKILL
     /// Whether the child can use what was opened for this process, such as the `/dev/fd/63` of a shell's `<(…)`.
     package var keepsDescriptors = false
+    /// Whether the files that the child creates are closed to other users, whatever the umask is.
+    package var writesPrivately = false
     /// Whether the child works on clusters in the operator's name, and so gets the variables of ``withhold(_:)``.
     package var getsPasswords = false
 
@@ -108,6 +110,7 @@ extension ChildLaunch {
         request.place =
             isIndependent || !hasTerminal ? SPAWN_OWN_SESSION : ownGroup ? SPAWN_OWN_GROUP : SPAWN_SAME_GROUP
         request.death_signal = isIndependent ? 0 : deathSignal
+        request.is_private = writesPrivately ? 1 : 0
         var pid: pid_t = 0
         let failure = spawn(request, &pid)
         guard failure == 0 else { throw FileProblem(executable, "cannot be started", failure) }

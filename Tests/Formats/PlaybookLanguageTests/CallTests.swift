@@ -86,7 +86,7 @@ struct CallTests {
             ("{include: save.yaml, with: {to: '${{ cluster.id }}'}}", ["p.yaml:5 EP0313"]),
             ("{include: nosy.yaml, for-each: [a]}", ["nosy.yaml:3 EP0302", "nosy.yaml:3 EP0302"]),
             ("{include: ring.yaml}", ["ring.yaml:3 EP0422"]), ("{include: night.yaml}", ["p.yaml:5 EP0422"]),
-            ("{include: hook.yaml, with: {url: 'https://example.org/'}}", ["p.yaml:5 EP0424"]),
+            ("{include: hook.yaml, with: {url: 'https://example.org/'}}", []),
             ("{include: user.yaml, with: {name: '${{ steps.own.outputs.path }}'}}", ["user.yaml:4 EP0313"]),
             ("{include: hook.yaml}", []), ("{include: user.yaml, with: {name: '${{ run.context }}'}}", []),
             ("{block: [{block: [{block: [{block: [{include: deep.yaml}]}]}]}]}", []),
@@ -94,6 +94,13 @@ struct CallTests {
     func findings(step: String, places: [String]) {
         let checked = check("steps:\n- {id: own, action: snapshot, with: {to: x}}\n- \(step)", calling: Self.files)
         #expect(checked.places == places, "\(checked.findings.map(short))")
+    }
+
+    @Test("The webhook of a called playbook does not apply beside the caller's own")
+    func secondWebhook() {
+        let steps = "steps:\n- {include: hook.yaml, with: {url: 'https://example.org/'}}"
+        let checked = check("notify: {url: 'https://example.com/'}\n\(steps)", calling: Self.files)
+        #expect(checked.places == ["p.yaml:5 EP0424"], "\(checked.findings.map(short))")
     }
 
     @Test("A called playbook may repeat the caller's window")

@@ -33,6 +33,7 @@ from alerts.attention import (
     matrix,
     silent_learner,
 )
+from alerts.called_playbooks import called_webhooks
 from alerts.calm_nights import calm_nights
 from alerts.waiting import dead_cluster, late_cluster, writing_webhook
 from backups.lasting_records import (
@@ -74,6 +75,7 @@ from backups.series import (
     reading,
 )
 from backups.side_faults import side_faults
+from backups.stale_sources import stale_sources
 from backups.year import year
 from etcdctl.link import careless, handover, risks
 from etcdctl.link_waits import lock_waits, passwords
@@ -131,6 +133,13 @@ from maintenance.leader_leases import application_leases, hidden_leases, only_le
 from usage.access import access
 from usage.command_line import contexts, inputs, one_cluster, positions, silence
 from usage.dangers import damaged_snapshot, dangers
+from usage.surroundings import (
+    empty_variables,
+    markdown_outputs,
+    running_step,
+    typed_access,
+    variables_of_programs,
+)
 from world import TOOL, Cluster
 
 
@@ -366,6 +375,8 @@ TRIALS = {
         dangers, damaged_snapshot,
         side_faults, unasked_snapshots, after_a_failed_snapshot, after_a_failed_context, unit_attempts, untold_news,
         urls_and_variables, shared_full_disk,
+        stale_sources, called_webhooks, empty_variables, variables_of_programs, running_step, markdown_outputs,
+        typed_access,
     )
 }
 for chosen in sys.argv[1:2] or TRIALS:

@@ -22,4 +22,16 @@ class Accepted:
         return bool(re.search(self.job, job.title) and re.search(self.difference, str(difference)))
 
 
-ACCEPTED: list[Accepted] = []
+ACCEPTED = [
+    Accepted(
+        r"run (space-recovery|downgrade|backup|recover-quorum)\b",
+        r"\.steps\[\d+\]\.place\.line: ",
+        "these built-in playbooks have the override even-if-plain, which moves their steps down",
+    ),
+    Accepted(
+        r"",
+        r"^file backups/\.[^/]*\.retention-ID : was null",
+        "a step with retention records the numbers that were set",
+        step="If a script copies or counts the files of a backup directory",
+    ),
+]

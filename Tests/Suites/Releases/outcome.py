@@ -5,6 +5,7 @@ import binascii
 import json
 import re
 import stat
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -121,9 +122,11 @@ def read_files(home: Path, given: set[str]) -> dict[str, Any]:
 def _numbered(files: dict[str, Any]) -> dict[str, Any]:
     """Names that differ only in their times get numbers. How many files a follower writes depends on its timing."""
     numbered: dict[str, Any] = {}
+    counts: Counter[str] = Counter()
     for name in sorted(name for name in files if ".seg" not in name):
         plain = steady(name)
-        numbered[plain if plain not in numbered else f"{plain} #{len(numbered)}"] = files[name]
+        counts[plain] += 1
+        numbered[plain if counts[plain] == 1 else f"{plain} #{counts[plain]}"] = files[name]
     return numbered
 
 

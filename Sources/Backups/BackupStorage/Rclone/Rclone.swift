@@ -91,6 +91,8 @@ struct Rclone: Sendable {
         var launch = ChildLaunch(
             "rclone", flags + ["--ask-password=false", "--"] + paths, environment: environment,
             input: input?.path ?? "/dev/null", errors: errors.path)
+        // A remote can be a directory of this host.
+        launch.writesPrivately = true
         if flags[0] == "rcat" { launch.input = .pipe } else { launch.output = .pipe }
         defer { withExtendedLifetime(input) {} }
         do throws(FileProblem) {

@@ -59,6 +59,8 @@ package struct Listing: Sendable {
     package var files: [StoredFile]
     /// What could not be looked at, each with the reason and what to do.
     package var gaps: [String] = []
+    /// The symlinks with the name of a snapshot that lead to no listed file.
+    var skipped: [SkippedFile] = []
 
     package init(_ files: [StoredFile] = []) { self.files = files }
 

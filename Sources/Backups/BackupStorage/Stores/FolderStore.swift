@@ -41,18 +41,11 @@ struct FolderStore: BackupStore {
             } else if isFolder(folder + name) {
                 guard withFolders, mayBeFollowed(below + name) else { continue }
                 try add(top, below: below + name + "/", prefix, withFolders, to: &listing)
-            } else if below.isEmpty, BackupFolder.isNameOfSnapshot(name), leadsAway(folder + name, from: path) {
-                listing.gaps.append(
-                    """
-                    \(folder + name) is a symlink to another directory and is ignored; to use it, specify it directly
-                    """)
+            } else if below.isEmpty, BackupFolder.isNameOfSnapshot(name), let link = SkippedFile(link: folder + name) {
+                listing.skipped.append(link)
+                listing.gaps.append("\(link.path) \(link.reason), and is ignored; to use it, specify it directly")
             }
         }
-    }
-
-    /// A link such as `latest.db` usually leads to a file that is listed anyway.
-    private static func leadsAway(_ link: String, from folder: String) -> Bool {
-        isRegularFile(link) && parentFolder(of: absolutePath(link)) != absolutePath(folder)
     }
 
     func facts(of name: String) async -> StoredFacts? {

@@ -10,6 +10,9 @@ package struct MemberLog: Sendable, Hashable {
     package var unconfirmed = 0
     /// Which file of the log is damaged; nil if none is, or if only the last write is incomplete. It is the first note.
     package var damage: String?
+    /// Why confirmed writes can be missing: the log is corrupt, missing, or does not continue the database. It is one of
+    /// the notes, and nil for a whole log, or if only the last write is incomplete.
+    package var loss: String?
     /// Whether there is a log.
     package var isFound = false
     /// The raft term and index of the last entry in the data; 0 for a term that is unknown.
@@ -32,7 +35,7 @@ package struct MemberLog: Sendable, Hashable {
         let database = EtcdDatabase(file)
         let index = try database.summarizeCluster().consistentIndex
         guard let folder, let log = try RaftLog(folder: folder, after: index) else {
-            return (none, MemberLog(notes: [Self.missing]))
+            return (none, MemberLog(loss: Self.missing, notes: [Self.missing]))
         }
         var found = MemberLog(isFound: true)
         found.note(log.end)
@@ -41,7 +44,7 @@ package struct MemberLog: Sendable, Hashable {
         found.lastIndex = index
         guard let first = log.entries.first else { return (none, found) }
         guard first.index == index + 1, let replay = try LogReplay(log.entries, on: database) else {
-            found.notes.append(
+            found.lose(
                 "The write-ahead log in \(folder) does not continue this database, so writes can be missing: the database "
                     + "ends at index \(index), and the log begins at \(first.index).")
             return (none, found)
@@ -62,7 +65,7 @@ package struct MemberLog: Sendable, Hashable {
         case .complete: break
         case .torn: notes.append("The write-ahead log ends with an incomplete record, as after a power failure.")
         case .snapshot:
-            notes.append(
+            lose(
                 "The write-ahead log continues after a snapshot from the leader that this database does not have, so "
                     + "the newer writes are missing.")
         case .damaged(let file, let offset):
@@ -70,8 +73,13 @@ package struct MemberLog: Sendable, Hashable {
                 "The write-ahead log file \(file) is corrupt at byte \(offset), and the writes after that position are "
                 + "missing unless the database has them."
             damage = sentence
-            notes.insert(sentence, at: 0)
+            lose(sentence)
         }
+    }
+
+    private mutating func lose(_ sentence: String) {
+        loss = loss ?? sentence
+        notes.append(sentence)
     }
 
     private static func passwordNotes(_ authentication: AuthStore) -> [String] {
@@ -93,8 +101,8 @@ package struct MemberLog: Sendable, Hashable {
 
     private static let missing =
         """
-        This is a member's database without its write-ahead log, so the newest writes can be missing. If the member's \
-        data directory still exists, use that directory instead: member/wal in it has them.
+        This is a member's database without its write-ahead log, so the newest writes can be missing. If the log still \
+        exists, use a data directory that has it as member/wal.
         """
 }
 

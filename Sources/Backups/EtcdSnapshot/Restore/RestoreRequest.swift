@@ -215,7 +215,7 @@ package struct RestoredData: Sendable {
     package var options: RestoreOptions
     /// What the new cluster has from the old one, and what to do about it.
     package var notes: [String]
-    /// The notes that say what a salvage has lost.
+    /// The notes that say what a salvage has lost, or what a write-ahead log lacks.
     package var losses: [String]
     /// The note that says that the new revision may be too low; nil if it is not, or if the operator has chosen it.
     package var revisionWarning: String?
@@ -255,7 +255,7 @@ extension EtcdDatabase {
             summary: found.summary, cluster: cluster, folders: folders, options: options,
             notes: [warning].compactMap(\.self)
                 + RestoreNotes.of(found.summary, cluster, folders, options, request, self),
-            losses: lost ?? [], revisionWarning: warning)
+            losses: (lost ?? []) + [log?.loss].compactMap(\.self), revisionWarning: warning)
     }
 }
 

@@ -301,13 +301,19 @@ struct Salvage {
 }
 
 extension EtcdDatabase {
-    /// Opens what is left of a damaged snapshot, which is copied to a temporary file.
+    /// Opens what is left of a damaged snapshot, which is copied to a temporary file. The log of a member is read as far
+    /// as possible, unless its database is damaged.
     package static func salvaged(
         path: String, _ progress: SnapshotProgress? = nil
     ) throws(SnapshotError) -> EtcdDatabase {
-        let source = try BoltFile(try DatabasePlace(path).database, progress, isDamaged: true)
+        if let member = try? EtcdDatabase(path: path, progress), member.log != nil, (try? member.verify()) != nil {
+            return EtcdDatabase(salvagingLogOf: member)
+        }
+        let place = try DatabasePlace(path)
+        let source = try BoltFile(place.database, progress, isDamaged: true)
         progress?.expect(source.size)
         let (file, lost) = try Salvage.copy(source)
-        return EtcdDatabase(file, lost: lost)
+        let unread = "The write-ahead log cannot be applied to a corrupt database, so the newest writes can be missing."
+        return EtcdDatabase(file, lost: lost + (place.log == nil ? [] : [unread]))
     }
 }

@@ -122,10 +122,11 @@ extension LocalMember {
         guard written != nil else { return nil }
         let folder = settings.dataFolder.replacing(/\/+$/, with: "")
         let members = settings.peerURLs.map { "\(name)=\($0)" }.joined(separator: ",")
+        // A salvage also takes a whole database, and as much of the log as there is.
         return [
             "snapshot", "restore", folder, "--data-dir", folder + ".restored", "--name", name,
-            "--initial-cluster", members, "--bump-revision", "auto",
-        ] + (isUnreadable ? ["--salvage"] : [])
+            "--initial-cluster", members, "--bump-revision", "auto", "--salvage",
+        ]
     }
 
     /// The database of a member that runs is not read.

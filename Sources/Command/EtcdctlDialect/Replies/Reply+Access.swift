@@ -5,46 +5,65 @@ import PlaybookRecord
 
 /// A read of a user or a role that does not exist fails with the same words as a change of it.
 extension Reply {
-    static let userAdded = ofAccess(saying: { "User \($0.newUser.name) created" }) { line, client in
+    static let userAdded = ofAccess(
+        saying: { "User \($0.newUser.name) created" },
+        otherwise: { "user \($0.newUser.name) exists already; user passwd changes the password" }
+    ) { line, client in
         if try await client.userList().users.contains(line.newUser.name) { throw rejection("user name already exists") }
     }
 
-    static let passwordSet = ofAccess(mustChange: false, saying: { _ in "Password updated" }) { line, client in
+    static let passwordSet = ofAccess(saying: { _ in "Password updated" }) { line, client in
         _ = try await client.userGet(line.operands[0])
     }
 
-    static let userDeleted = ofAccess(saying: { "User \($0.operands[0]) deleted" }) { line, client in
+    static let userDeleted = ofAccess(
+        saying: { "User \($0.operands[0]) deleted" },
+        otherwise: { "user \($0.operands[0]) does not exist; user list shows the users" }
+    ) { line, client in
         _ = try await client.userGet(line.operands[0])
     }
 
     static let roleGranted = ofAccess(
-        mustChange: false, saying: { "Role \($0.operands[1]) is granted to user \($0.operands[0])" }
+        saying: { "Role \($0.operands[1]) is granted to user \($0.operands[0])" }
     ) { line, client in
         _ = try await client.userGet(line.operands[0])
         if line.operands[1] != "root" { _ = try await client.roleGet(line.operands[1]) }
     }
 
-    static let roleRevoked = ofAccess(saying: { "Role \($0.operands[1]) is revoked from user \($0.operands[0])" }) {
+    static let roleRevoked = ofAccess(
+        saying: { "Role \($0.operands[1]) is revoked from user \($0.operands[0])" },
+        otherwise: {
+            "there is no user \($0.operands[0]) with the role \($0.operands[1]); user get shows a user's roles"
+        }
+    ) {
         line, client in
         guard try await client.userGet(line.operands[0]).roles.contains(line.operands[1]) else {
             throw rejection("role is not granted to the user")
         }
     }
 
-    static let roleAdded = ofAccess(saying: { "Role \($0.operands[0]) created" }) { line, client in
+    static let roleAdded = ofAccess(
+        saying: { "Role \($0.operands[0]) created" }, otherwise: { "role \($0.operands[0]) exists already" }
+    ) { line, client in
         if try await client.roleList().roles.contains(line.operands[0]) { throw rejection("role name already exists") }
     }
 
-    static let roleDeleted = ofAccess(saying: { "Role \($0.operands[0]) deleted" }) { line, client in
+    static let roleDeleted = ofAccess(
+        saying: { "Role \($0.operands[0]) deleted" },
+        otherwise: { "role \($0.operands[0]) does not exist; role list shows the roles" }
+    ) { line, client in
         _ = try await client.roleGet(line.operands[0])
     }
 
-    static let permissionGranted = ofAccess(mustChange: false, saying: { "Role \($0.operands[0]) updated" }) {
+    static let permissionGranted = ofAccess(saying: { "Role \($0.operands[0]) updated" }) {
         line, client in
         _ = try await client.roleGet(line.operands[0])
     }
 
-    static let permissionRevoked = ofAccess(saying: revocation) { line, client in
+    static let permissionRevoked = ofAccess(
+        saying: revocation,
+        otherwise: { "role \($0.operands[0]) has no permission for exactly these keys; role get shows its permissions" }
+    ) { line, client in
         let range = try line.permissionRange(at: 1)
         guard try await client.roleGet(line.operands[0]).permissions.contains(where: { $0.range == range }) else {
             throw rejection("permission is not granted to the role")
@@ -71,8 +90,10 @@ extension Reply {
         return "Permission of \(interval ?? "key \(line.operands[1])") is revoked from role \(line.operands[0])"
     }
 
+    /// - Parameter otherwise: why the command fails if there is nothing to change; nil if etcd accepts that.
     private static func ofAccess(
-        mustChange: Bool = true, saying sentence: @escaping @Sendable (EtcdctlLine) -> String,
+        saying sentence: @escaping @Sendable (EtcdctlLine) -> String,
+        otherwise: (@Sendable (EtcdctlLine) -> String)? = nil,
         check: @escaping @Sendable (EtcdctlLine, EtcdClient) async throws -> Void
     ) -> Reply {
         Reply(
@@ -82,6 +103,7 @@ extension Reply {
                 try await check(line, cluster.client)
                 return Prepared(json: { _ in .message(["header": header.json]) })
             },
-            lines: { line, run in mustChange && run.madeChanges.isEmpty ? nil : [sentence(line)] })
+            lines: { line, run in otherwise != nil && run.madeChanges.isEmpty ? nil : [sentence(line)] },
+            typedFailure: otherwise)
     }
 }

@@ -337,6 +337,20 @@ package struct ContextChoice: Sendable, Hashable {
         return [ContextChoice(NodeCluster.context, isFixed: false)]
     }
 
+    /// Refuses a change through the current context if a variable that names the cluster is set but empty. A script has
+    /// then lost the value, and has meant another cluster.
+    package func expectMeant(forChangeIn environment: HostEnvironment) throws(SessionFailure) {
+        let names = ["ETCD_PLAYBOOK_CONTEXT", "ETCDCTL_ENDPOINTS"]
+        guard !isFixed, let empty = names.first(where: { environment.variables[$0]?.isEmpty == true }),
+            try ContextFile.current(environment) == name
+        else { return }
+        throw SessionFailure(
+            .refused, "\(empty) is set but empty, so the change would go to the current context, \(name)",
+            help:
+                "give the variable a value. If you mean \(name), unset it, or add --context \(CommandWords.quoted(name))"
+        )
+    }
+
     /// The names, with those of the file in place of a pattern such as `prod-*`. One that matches none stays, and is
     /// reported as unknown.
     private static func matching(_ names: [String], among known: [String]?, _ environment: HostEnvironment)

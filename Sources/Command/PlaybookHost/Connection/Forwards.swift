@@ -220,7 +220,7 @@ extension ConnectionSettings {
                 .configuration, "the forwarding command would lead all endpoints to the same member",
                 help: "use {host} and {port} in it")
         }
-        let environment = secrets.commandEnvironment.variables
+        let environment = Kubectl.environment(from: secrets.commandEnvironment.variables)
         let start: () -> Forwards
         var help =
             "run the forwarding command by hand. It cannot ask questions here, so first accept the host key, "

@@ -32,7 +32,7 @@ package enum PodTransfer {
         _ path: String, from kubectl: Kubectl, _ arguments: [String]
     ) async throws(SessionFailure) -> Int64 {
         var launch = ChildLaunch(
-            collecting: "kubectl", Array(kubectl.words.dropFirst()) + arguments, environment: nil)
+            collecting: "kubectl", Array(kubectl.words.dropFirst()) + arguments, environment: kubectl.environment)
         launch.errors = .inherited
         launch.hasTerminal = false
         let end: Result<Int64, SessionFailure>

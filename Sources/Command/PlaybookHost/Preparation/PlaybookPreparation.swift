@@ -56,9 +56,11 @@ final class PlaybookPreparation {
                 let replaced = expand(playbook, in: inputs.scope.restoring(inputs.emptied))
                 await register(replaced.secrets, ofValues: replaced.secretsOfValues)
             }
-            notice = try RunNotice(playbook, inputs.scope, checked.source, secrets)
+            notice = try RunNotice(playbook, inputs.scope, expansion, checked.source, secrets)
+            secrets.withhold(webhooks: inputs.given.webhooks)
             try expectNoErrors(in: expansion)
             try expectContext(of: playbook, expansion)
+            try expectChosenCluster(for: playbook)
             let hindrances = try hindrances(of: playbook)
             let connection = try await connection(for: playbook, inputs.scope)
             try request.steps.checkNames(in: playbook)
@@ -71,7 +73,7 @@ final class PlaybookPreparation {
             setting.inputs.given = inputs.set
             setting.inputs.variableWithUnusedKey = playbook.variableWithUnusedKey(in: environment, inputs.scope)
             setting.reporting.composedSecrets = expansion.secrets
-            setting.reporting.accepted = try acceptedCodes(of: playbook, inputs.scope)
+            setting.reporting.accepted = try acceptedCodes(of: playbook, inputs.scope).union(notice?.accepted ?? [])
             complete(&setting, connection)
             var prepared = result(setting, inputs, connection, claims: [id, stamp].compactMap(\.self))
             prepared.findings += expansion.warnings(in: checked)
@@ -81,7 +83,10 @@ final class PlaybookPreparation {
             failure.playbook = identity
             failure.context = context(of: playbook)
             // Report unknown inputs even if another one is missing.
-            failure.notice = notice ?? (try? RunNotice(playbook, checked.scope, checked.source, secrets))
+            failure.notice =
+                notice
+                ?? (try? RunNotice(
+                    playbook, checked.scope, expand(playbook, in: checked.scope), checked.source, secrets))
             throw failure
         }
     }
@@ -200,6 +205,20 @@ final class PlaybookPreparation {
             if let context, patterns.contains(where: { ContextChoice.isName(context, matching: $0) }) { continue }
             throw .otherContext(context, than: patterns, of: name, isRecorded: request.recorded?.state.context != nil)
         }
+    }
+
+    /// Refuses a new run that may change the cluster if an empty variable has left the choice to the current context.
+    private func expectChosenCluster(for playbook: Playbook) throws(SessionFailure) {
+        let isRun = !request.isOnlyPlanned && !request.isOnlyRehearsed && !request.isOffline && request.history == nil
+        guard isRun, request.rehearsal == nil, let chosen = request.connection.context,
+            context(of: playbook) == chosen.name
+        else { return }
+        let leftOut = request.steps.leftOut(of: playbook)
+        let changes = playbook.allSteps.contains { step in
+            step.group == nil && leftOut[step.number] == nil
+                && catalog.action(named: step.action)?.changesCluster ?? true
+        }
+        if changes { try chosen.expectMeant(forChangeIn: environment) }
     }
 
     /// Nil if no cluster is needed.

@@ -3,30 +3,66 @@ package import PlaybookLanguage
 import PlaybookRecord
 import YAMLSyntax
 
-/// The webhook that receives the result of a run, from the playbook's `notify:`.
+/// The webhooks that receive the result of a run: that of the playbook's `notify:`, or else those of the playbooks that it
+/// calls.
 package struct RunNotice: Sendable {
-    package let settings: NotifySettings
+    /// Never empty. Several of them can have the same URL.
+    package let receivers: [NotifySettings]
     package let secrets: any SecretResolving
+    /// The playbook's own section; nil if those of called playbooks apply.
+    private let own: NotifySettings?
+    /// The codes that every called playbook with a receiver accepts.
+    private(set) var accepted: Set<AttentionCode> = []
+    /// Says which called playbooks have a webhook that cannot be used. That stops no run.
+    package private(set) var warnings: [String] = []
 
-    /// Nil if the playbook has no webhook.
+    /// Nil if no playbook has a `notify:`.
     ///
-    /// - Throws: `invalid` if a value is invalid or unknown.
+    /// - Throws: `invalid` if a value of the playbook's own section is invalid or unknown.
     init?(
-        _ playbook: Playbook, _ scope: Scope, _ source: SourceText, _ secrets: any SecretResolving
+        _ playbook: Playbook, _ scope: Scope, _ expansion: Expansion, _ source: SourceText,
+        _ secrets: any SecretResolving
     ) throws(SessionFailure) {
-        guard let notify = playbook.notify else { return nil }
-        switch NotifySettings.bind(notify, in: PlaybookChecker.clusterScope(scope)) {
-        case .bound(let settings): self.settings = settings
+        self.secrets = secrets
+        var own: NotifySettings?
+        switch playbook.notify.map({ NotifySettings.bind($0, in: PlaybookChecker.clusterScope(scope)) }) {
+        case .bound(let settings): own = settings
         case .invalid(let findings): throw .invalid(findings.map { $0.located(in: source.name) }, [source])
         case .unknown(let names):
             throw SessionFailure(
                 .invalid, "notify depends on values that are known only at run time: \(names.joined(separator: ", "))")
+        case nil: break
         }
-        self.secrets = secrets
+        var called: [(settings: NotifySettings, accepted: Set<AttentionCode>)] = []
+        var unusable: Set<String> = []
+        for (call, scope) in expansion.notifyingCalls where own?.hasAddress != true {
+            let scope = PlaybookChecker.clusterScope(scope)
+            guard case .bound(let settings)? = call.notify.map({ NotifySettings.bind($0, in: scope) }) else {
+                unusable.insert(call.name)
+                continue
+            }
+            guard settings.hasAddress else { continue }
+            // Otherwise, only the first bad night would show a mistake in the URL.
+            if settings.webhook.url?.isUsable == false { unusable.insert(call.name) }
+            if case .bound(let accepted)? = call.accept.map({ AcceptedCodes.bind($0, in: scope) }) {
+                called.append((settings, accepted.codes))
+            } else {
+                called.append((settings, []))
+            }
+        }
+        guard own != nil || !called.isEmpty || !unusable.isEmpty else { return nil }
+        self.own = called.isEmpty ? own : nil
+        receivers = called.isEmpty ? [own ?? NotifySettings()] : called.map(\.settings)
+        accepted = called.dropFirst().reduce(called.first?.accepted ?? []) { $0.intersection($1.accepted) }
+        warnings = unusable.sorted().map {
+            "the notify of \"\($0)\" cannot be used, because a URL or another setting is invalid, or is known only during the run; "
+                + "correct the inputs of the call, or write the section in the playbook that is run"
+        }
     }
 
     /// One hindrance for each URL that an input has made unusable. None of them quotes the URL.
     func hindrances(in playbook: Playbook) -> [Hindrance] {
+        guard let settings = own else { return [] }
         let urls = [
             ("url", "webhook", settings.webhook.url), ("heartbeat", "heartbeat", settings.heartbeat?.webhook.url),
         ]
@@ -39,6 +75,15 @@ package struct RunNotice: Sendable {
                     + "contain a token",
                 help: "correct \(inputs.isEmpty ? "notify.\(key)" : inputs.joined(separator: " or "))")
             return Hindrance(failure.failure)
+        }
+    }
+}
+
+extension NotifySettings {
+    /// Whether it has a URL that is not empty, even if that is no valid one.
+    fileprivate var hasAddress: Bool {
+        [webhook, heartbeat?.webhook].contains { fields in
+            fields?.secretUrl != nil || fields?.url.map { !$0.isUsable || !$0.host.isEmpty } == true
         }
     }
 }

@@ -21,6 +21,7 @@ package final class SecretStore: SecretResolving {
     private let notes = Mutex<[Note]>([])
     // The environment variables that contain secrets.
     private let secretVariables = Mutex<Set<String>>(["ETCDCTL_PASSWORD", "ETCDCTL_USER", "ETCDCTL_AUTH_JWT_TOKEN"])
+    private let webhooks = Mutex<[String]>([])
     private let environment: HostEnvironment
     private let redactor: Redactor
     private let allowsCommands: Bool
@@ -85,10 +86,18 @@ package final class SecretStore: SecretResolving {
         return environment
     }
 
-    /// The environment for a command of the playbook, which gets no credentials of a store either.
+    /// Keeps the variables that contain one of these URLs, or tokens of URLs, from the commands of the playbook.
+    func withhold(webhooks urls: [String]) { webhooks.withLock { $0 += urls } }
+
+    /// The environment for a command of the playbook, which gets neither credentials of a store nor a webhook's URL.
     var playbookEnvironment: HostEnvironment {
         var environment = commandEnvironment
-        environment.variables = environment.variables.filter { !Self.isOfStore($0.key) }
+        let urls = webhooks.withLock { $0 }
+        environment.variables = environment.variables.filter { name, value in
+            // A part of a URL can be an ordinary word, which other variables have too.
+            let isInput = name.hasPrefix(InputDeclaration.variablePrefix)
+            return !Self.isOfStore(name) && !urls.contains { value.contains($0) && (isInput || $0.contains("://")) }
+        }
         return environment
     }
 

@@ -101,6 +101,7 @@ private struct CopyMaking {
         let (backup, taken) = try await SessionFailure.wrapping { [display] () async throws(BackupProblem) in
             let backup = try await OpenedBackup.open(place, skipsDamaged: false, display)
             if let choice = backup.choice { return (backup, choice.time) }
+            try await backup.expectWholeLog()
             return (
                 backup,
                 Timestamp(milliseconds: try await place.reader.stores.identity(of: place.address.withoutSlash).taken)

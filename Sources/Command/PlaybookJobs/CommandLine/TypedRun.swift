@@ -19,6 +19,8 @@ package struct RunFlags: Sendable {
     /// `--wait-reachable`.
     package var contactTimeout: PlaybookDuration?
     package var stateDirectory: String?
+    /// Says why a run without a change has failed; nil if such a run succeeds.
+    package var failureIfUnchanged: String?
 
     package init() {}
 }
@@ -78,6 +80,12 @@ package struct TypedRun {
             end: flags.maxDuration.map(RunDeadline.init), lockTimeout: flags.lockTimeout)
         job.collect = { record in result.withLock { $0 = record } }
         job.isTakenOver = isTakenOver
+        if let cause = flags.failureIfUnchanged {
+            job.shortcoming = { record in
+                record.steps.contains(where: \.changed)
+                    ? nil : FailureRecord(kind: Verdict.failed.rawValue, message: cause)
+            }
+        }
         job.lockWait = flags.lockWait
         job.contactTimeout = flags.contactTimeout
         let code = flags.onlyPlans ? await job.plan(detailed: false) : await job.run(flags.confirmations)

@@ -15,7 +15,7 @@ import SystemTools
 struct HeartbeatRelay {
     /// What a process leaves for the parent.
     private struct Note: Codable {
-        var heartbeat: Webhook?
+        var heartbeats: [Webhook] = []
         var isWithheld = false
     }
 
@@ -35,24 +35,28 @@ struct HeartbeatRelay {
     /// - Parameter notice: nil if the playbook has no `notify`, or could not be read.
     func pass(_ notice: RunNotice?, after record: RunRecord, _ delivery: RunNotice.Delivery, exitCode: Int32) async {
         guard record.isScheduledWork, exitCode == 0 || output.isOneOfSeveral else { return }
-        do throws(StepFailure) {
-            var note = Note()
-            if let notice, let fields = notice.settings.heartbeat?.webhook {
-                note.heartbeat = try await Webhook(fields, notice.secrets)?.changingURL { Fleet.path($0, of: context) }
+        var note = Note()
+        var isComplete = true
+        for fields in notice?.receivers.compactMap(\.heartbeat?.webhook) ?? [] {
+            do throws(StepFailure) {
+                guard let secrets = notice?.secrets,
+                    let heartbeat = try await Webhook(fields, secrets)?.changingURL({ Fleet.path($0, of: context) }),
+                    !note.heartbeats.contains(where: heartbeat.hasURL)
+                else { continue }
+                note.heartbeats.append(heartbeat)
+            } catch {
+                Self.warn(of: error, output)
+                isComplete = false
             }
-            if note.heartbeat != nil, exitCode == 0, let reason = record.untoldNews(delivery) {
-                note.isWithheld = true
-                output.console.say("warning: heartbeat: it is not sent, because \(reason)")
-            }
-            guard output.isOneOfSeveral else {
-                if !note.isWithheld { try await note.heartbeat?.ping() }
-                return
-            }
-            // Without a file, the parent must assume that this context has failed with any of the heartbeats.
-            guard notice != nil || exitCode == 0 else { return }
-            guard !leave(note), note.heartbeat != nil else { return }
-            throw StepFailure(.file, "it is not called, because the temporary directory cannot be written")
-        } catch { Self.warn(of: error, output) }
+        }
+        if !note.heartbeats.isEmpty, exitCode == 0, let reason = record.untoldNews(delivery) {
+            note.isWithheld = true
+            output.console.say("warning: heartbeat: it is not sent, because \(reason)")
+        }
+        guard output.isOneOfSeveral else { return await Self.ping(note.isWithheld ? [] : note.heartbeats, output) }
+        // Without a file, the parent must assume that this context has failed with any of the heartbeats.
+        guard isComplete, notice != nil || exitCode == 0, !leave(note), !note.heartbeats.isEmpty else { return }
+        Self.warn(of: StepFailure(.file, "it is not called, because the temporary directory cannot be written"), output)
     }
 
     /// - Returns: whether the file for the parent was written.
@@ -69,12 +73,15 @@ struct HeartbeatRelay {
             guard let text = readFile(path(of: cluster.context, in: folder), limit: 1 << 20),
                 let note = try? JSONDecoder().decode(Note.self, from: Data(text.utf8))
             else { return }
-            guard let heartbeat = note.heartbeat else { continue }
-            if cluster.exitCode == 0, !note.isWithheld { due.append(heartbeat) } else { missed.append(heartbeat) }
+            if cluster.exitCode == 0, !note.isWithheld { due += note.heartbeats } else { missed += note.heartbeats }
         }
-        var called: [Webhook] = []
-        for heartbeat in due where !(missed + called).contains(where: heartbeat.hasURL) {
-            called.append(heartbeat)
+        var distinct: [Webhook] = []
+        for heartbeat in due where !(missed + distinct).contains(where: heartbeat.hasURL) { distinct.append(heartbeat) }
+        await ping(distinct, output)
+    }
+
+    private static func ping(_ heartbeats: [Webhook], _ output: CommandOutput) async {
+        for heartbeat in heartbeats {
             do throws(StepFailure) { try await heartbeat.ping() } catch { warn(of: error, output) }
         }
     }

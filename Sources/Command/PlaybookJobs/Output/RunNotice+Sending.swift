@@ -13,21 +13,28 @@ extension RunNotice {
         case failed
     }
 
-    /// Sends the result of a run to the webhook, if the playbook requests it for this result. A failure does not change
-    /// the result.
+    /// Sends the result of a run once to each webhook that asks for this result. A failure does not change the result.
     func tell(_ record: RunRecord, _ output: CommandOutput) async -> Delivery {
-        guard !record.endings.isDisjoint(with: settings.on) else { return .notDue }
+        for warning in warnings { output.warnEvenIfQuiet(warning) }
+        let due = receivers.filter { !record.endings.isDisjoint(with: $0.on) }
+        guard !due.isEmpty else { return .notDue }
         let notification = Notification(record, job: JobPod(output.environment)?.job) { [redactor = output.redactor] in
             redactor.redact($0)
         }
-        do throws(StepFailure) {
-            guard let webhook = try await Webhook(settings.webhook, secrets) else { return .notDue }
-            _ = try await webhook.send(notification.json)
-            return .received
-        } catch {
-            output.console.say("warning: notify: \(error.message)")
-            return .failed
+        var called: [Webhook] = []
+        var failures: Set<String> = []
+        for settings in due {
+            do throws(StepFailure) {
+                guard let webhook = try await Webhook(settings.webhook, secrets),
+                    !called.contains(where: webhook.hasURL)
+                else { continue }
+                called.append(webhook)
+                _ = try await webhook.send(notification.json)
+            } catch {
+                if failures.insert(error.message).inserted { output.console.say("warning: notify: \(error.message)") }
+            }
         }
+        return !failures.isEmpty ? .failed : called.isEmpty ? .notDue : .received
     }
 }
 

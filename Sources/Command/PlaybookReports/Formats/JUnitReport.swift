@@ -154,6 +154,7 @@ struct JUnitCase {
         switch step.status {
         case .planned, .may, .succeeded, .rescued, .undetermined: return nil
         case .skipped: return Result(kind: .skipped, type: "skipped", message: words ?? "skipped")
+        case .running: return Result(kind: .skipped, type: "running", message: "the step is still running")
         case .notReached:
             return Result(kind: .skipped, type: "not-reached", message: words ?? "the run ended before this step")
         case .failed, .refused, .unknown:

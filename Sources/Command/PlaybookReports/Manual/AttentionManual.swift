@@ -48,7 +48,7 @@ extension AttentionCode {
             "`check-certificates` found a peer certificate that is invalid, or that expires soon and has less than a quarter of its lifetime left."
         case .twoVoters: "The run has promoted a second voter. A cluster of two voters stops if either of them fails."
         case .restoreIncomplete:
-            "Keys were left out because their lease has ended, or restored keys lack their lease or their volume."
+            "Keys were left out because their lease has ended, restored keys lack their lease or their volume, or they come from a database whose write-ahead log lacks writes."
         case .rebuildUnfinished:
             "A rebuild has left something for the operator to do or to check, such as old members that must stay stopped."
         case .kubernetesLockedOut:

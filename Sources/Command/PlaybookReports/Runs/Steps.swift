@@ -69,6 +69,7 @@ struct ShownStep {
             (step.error?.kind == "cancelled" ? "INTERRUPTED" : "FAILED") + (step.changed ? ", after changes" : "")
         case .refused: "REFUSED" + (step.changed && kind != .plan ? ", after changes" : "")
         case .unknown: "OUTCOME UNKNOWN"
+        case .running: "running" + (step.changed ? ", with changes so far" : "")
         case .notReached: kind == .plan ? "not planned" : "not reached"
         }
     }
@@ -90,7 +91,7 @@ struct ShownStep {
         case .failed, .refused: ("✗", .badHead)
         case .unknown, .rescued, .undetermined, .may: ("?", .doubtfulHead)
         case .skipped, .notReached: (".", .faint)
-        case .planned: (" ", .faint)
+        case .planned, .running: (" ", .faint)
         }
     }
 
@@ -243,7 +244,7 @@ extension StepRecord {
     var hasFailed: Bool {
         switch status {
         case .failed, .refused, .unknown: true
-        case .planned, .may, .undetermined, .skipped, .succeeded, .rescued, .notReached: false
+        case .planned, .may, .undetermined, .skipped, .succeeded, .rescued, .notReached, .running: false
         }
     }
 

@@ -79,7 +79,8 @@ struct SnapshotRestoreCommand: Subcommand {
             }
             let restored = try await output.untilStopped { () async throws(SessionFailure) in
                 try await SessionFailure.wrapping { () async throws(BackupProblem) in
-                    try await backup.restore(request, salvages: flags.salvage)
+                    if !flags.salvage { try await backup.expectWholeLog() }
+                    return try await backup.restore(request, salvages: flags.salvage)
                 }
             }
             if output.isQuiet {
@@ -207,7 +208,7 @@ struct RestoreFlags: ParsableArguments {
     @Flag(help: "Accept a file whose checksum is missing or wrong, such as a copy of a stopped member's database.")
     var skipHashCheck = false
 
-    @Flag(help: "Restore what can be read of a corrupt snapshot, and list what is lost.")
+    @Flag(help: "Restore what can be read of a corrupt snapshot or data directory, and list what is lost.")
     var salvage = false
 
     @Flag(help: "Disable authentication in the new cluster, for example if the password of root is lost.")

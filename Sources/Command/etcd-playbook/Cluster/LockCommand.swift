@@ -109,6 +109,7 @@ struct LockBreakCommand: ClusterCommand {
         let output = CommandOutput(typed)
         do throws(SessionFailure) {
             let id = id
+            try typed.connection.oneContext(output.environment)?.expectMeant(forChangeIn: output.environment)
             let told = try await lock.key(typed, output) { key throws(StepFailure) in
                 guard let held = try await key.look() else { return "No run holds the lock." }
                 guard id == held.holder?.run ?? key.name else { throw .heldByAnother(held.holder, key.name) }

@@ -8,6 +8,8 @@ package struct Expansion {
     package private(set) var secretsOfValues: Set<SecretReference> = []
     /// The calls that may run and are bound to contexts, by the numbers of their steps.
     package private(set) var boundCalls: [Int: PlaybookCall] = [:]
+    /// The calls that may run and have a `notify:`, each with the values of its inputs.
+    package private(set) var notifyingCalls: [(call: PlaybookCall, scope: Scope)] = []
     private var findings: Set<Diagnostic> = []
     private let actions: [String: ActionDeclaration]
     private let leftOut: Set<Int>
@@ -84,6 +86,13 @@ package struct Expansion {
         if willRun, let call = group.call, call.contexts != nil { boundCalls[call.number] = call }
         let entered = group.call?.enter(from: scope)
         keep(entered?.errors ?? [])
+        if let call = group.call, let notify = call.notify, let scope = entered?.scope {
+            if willRun, !readsArguments { notifyingCalls.append((call, scope)) }
+            // Its secrets must be kept from programs, but its faults stop no run.
+            let before = findings
+            read(in: scope) { _ = NotifySettings.read(notify, by: $0) }
+            findings = before
+        }
         visit(group.steps, in: entered?.scope ?? scope)
         visit(group.rescue + group.always, in: scope)
     }

@@ -13,8 +13,10 @@ package struct PlaybookCall: Sendable {
     package let arguments: Node
     /// The inputs of the called playbook.
     package let inputs: [InputDeclaration]
-    /// Its `notify:`, which the run does not use.
+    /// Its `notify:`, which applies if that of the playbook that is run has no URL.
     package let notify: Node?
+    /// Its `accept:`, which applies together with its `notify:`.
+    package let accept: Node?
     /// Its `contexts:`.
     package let contexts: [String]?
     /// Its `secrets:`.

@@ -24,6 +24,7 @@ extension StepsChecker {
         let callee = checkSteps(of: playbook, head, in: names)
         let call = PlaybookCall(
             number: number, name: site.name, arguments: site.arguments, inputs: head.inputs, notify: head.notify,
+            accept: head.accept,
             contexts: head.contexts, namedSecrets: playbook["secrets"], names: callee.scope)
         var group = StepGroup(steps: callee.steps.map { $0.inside(call, login: login) })
         group.call = call
@@ -83,12 +84,15 @@ private struct CallSite {
             ("cluster", .include), ("window", .include), ("lock", .unusedSection), ("notify", .unusedSection),
             ("accept", .unusedSection),
         ]
+        let isNotifying = root["notify"]?.isEmptyValue != false && playbook["notify"].map(isOff) == false
         return sections.compactMap { key, code in
+            if isNotifying, ["notify", "accept"].contains(key) { return nil }
+            let unless = key == "notify" ? ", unless that has no URL" : ""
             guard let section = playbook[key], !section.isEmptyValue, !isOff(section), !isSame(section, root[key])
             else { return nil }
             return Diagnostic(
                 code, at: place,
-                "\"\(name)\" has its own \"\(key)\", but a run uses only that of the playbook that is run",
+                "\"\(name)\" has its own \"\(key)\", but a run uses only that of the playbook that is run\(unless)",
                 help: "write the same section in the playbook that is run, or remove it from \"\(name)\"",
                 notes: [.init("the section is here", at: section.range.firstLine)])
         }

@@ -9,21 +9,24 @@ extension SnapshotRecord {
     package static func checking(_ backup: OpenedBackup) async throws(BackupProblem) -> (
         record: Self, damage: BackupProblem?
     ) {
-        var (record, log) = try await backup.read("Checking", damage: .checkedByWork) {
-            database throws(SnapshotError) in
-            (SnapshotRecord(database, try database.verify()), database.log?.damage)
+        var (record, member) = try await backup.read("Checking", damage: .checkedByWork) {
+            database throws(SnapshotError) in (SnapshotRecord(database, try database.verify()), database.log)
         }
         record.chosen = backup.choice?.record
         if record.digest == .bad { return (record, BackupProblem(.badDigest(backup.name))) }
-        guard let log else { return (record, nil) }
+        // A copy of the database file alone is as whole as it can be.
+        guard let log = EtcdDatabase.isDataFolder(backup.file.path) ? member?.loss : member?.damage else {
+            return (record, nil)
+        }
         record.notes = record.notes?.filter { $0 != log }
         let advice =
             """
             use the data directory of another member, or a snapshot; snapshot restore can salvage the readable part of \
             this database
             """
+        let state = member?.damage == nil ? "incomplete" : "corrupt"
         return (
-            record, BackupProblem(.database(.damaged), "\(backup.name) is corrupt. \(log.dropLast())", advice: advice)
+            record, BackupProblem(.database(.damaged), "\(backup.name) is \(state). \(log.dropLast())", advice: advice)
         )
     }
 

@@ -7,7 +7,8 @@ extension UsageRecord {
     ///
     /// - Parameter largest: how many of the largest keys to name.
     package init(_ backup: OpenedBackup, of selection: KeySelection, largest: Int) async throws(BackupProblem) {
-        let usage = try await backup.read { [isWanted = selection.filter] database throws(SnapshotError) in
+        let usage = try await backup.read(damage: .refuseDigest) {
+            [isWanted = selection.filter] database throws(SnapshotError) in
             try database.usage(largest: largest, where: isWanted)
         }
         self.init(usage, source: backup.name)

@@ -18,6 +18,9 @@ struct SearchedFolder {
         named.moment = isOfHistory ? moment : nil
         var clusters = try await FolderClusters(folder, at: source.address, source.reader, isExact: !isOfHistory)
         try await clusters.expectOne(for: named)
+        if !isOfHistory, let newest = clusters.backups.map(\.identity).max(by: { $0.taken < $1.taken }) {
+            try folder.expectNothingSkipped(since: Timestamp(milliseconds: newest.taken), beside: newest.path, source)
+        }
         if !isOfHistory, clusters.backups.count > 1, clusters.newestSnapshots.first?.owner.isKnown == false {
             var candidates = try await BackupCandidates(folder, clusters, source, display)
             clusters = try await candidates.next(after: .min, without: [])?.clusters ?? clusters

@@ -59,3 +59,19 @@ extension FolderClusters {
         return sorted
     }
 }
+
+extension BackupFolder {
+    /// Refuses the directory if a file that was skipped may be newer than the chosen backup.
+    func expectNothingSkipped(since time: Timestamp, beside chosen: String, _ source: BackupSource)
+        throws(BackupProblem)
+    {
+        // Names and dates have whole seconds.
+        guard let file = skipped.max(by: { $0.taken < $1.taken }), file.taken / 1000 >= time.milliseconds / 1000 else {
+            return
+        }
+        throw BackupProblem(
+            .database(.refused), "\(file.path) \(file.reason), and it may be the newest backup in \(source.name)",
+            advice: (["name the backup that you mean:"] + [file.path, chosen].map(source.naming))
+                .joined(separator: "\n"))
+    }
+}

@@ -41,7 +41,7 @@ extension OpenedBackup {
         let local = try await display.showing("Fetching \(name)", progress) { () async throws(BackupProblem) in
             try await reader.fetch(file, progress)
         }
-        return OpenedBackup(local, name: name, choice: choice, display)
+        return OpenedBackup(local, name: name, choice: choice, display, noteGap: reader.stores.noteGap)
     }
 
     private static func restore(
@@ -80,6 +80,7 @@ extension OpenedBackup {
             return choice
         }
         while let next = try await candidates.next(after: ways.first?.time.milliseconds ?? .min, without: left) {
+            try folder.expectNothingSkipped(since: next.time, beside: next.path, source)
             do throws(BackupProblem) {
                 let choice = completed(next)
                 let backup = OpenedBackup(
@@ -98,7 +99,8 @@ extension OpenedBackup {
                 left.insert(next.path)
             }
         }
-        if !ways.isEmpty {
+        if let way = ways.first {
+            try folder.expectNothingSkipped(since: way.time, beside: "\(way.history.address)", source)
             let (file, restored) = try await restore(ways, source, candidates.clusters, display)
             let choice = completed(restored)
             choice.gaps.forEach(source.reader.stores.noteGap)

@@ -47,9 +47,11 @@ package final class OpenedBackup: Sendable {
         package var gaps: [String] = []
     }
 
-    /// What to do if the digest of a snapshot does not match.
+    /// What to do if the digest of a snapshot does not match, or if the log of a data directory lacks writes.
     package enum Damage: Sendable {
         case refuse
+        /// The work takes no keys, so it only warns of the log.
+        case refuseDigest
         /// The work compares the digest itself, as `verify()` and a restore do.
         case checkedByWork
     }
@@ -61,12 +63,18 @@ package final class OpenedBackup: Sendable {
     /// Nil if it was named.
     package let choice: Choice?
     private let display: any WorkDisplay
+    /// Hears that writes can be missing. `--quiet` does not silence it.
+    private let noteGap: @Sendable (String) -> Void
     private let progress = SnapshotProgress()
     private let database = Mutex<EtcdDatabase?>(nil)
     /// Whether the digest matches; nil before it is compared.
     private let isWhole = Mutex<Bool?>(nil)
 
-    package init(_ file: LocalBackup, name: String, choice: Choice? = nil, _ display: any WorkDisplay = NoDisplay()) {
+    package init(
+        _ file: LocalBackup, name: String, choice: Choice? = nil, _ display: any WorkDisplay = NoDisplay(),
+        noteGap: @escaping @Sendable (String) -> Void = { _ in }
+    ) {
+        self.noteGap = noteGap
         self.file = file
         self.name = name
         self.choice = choice
@@ -96,14 +104,41 @@ package final class OpenedBackup: Sendable {
     ) async throws(BackupProblem) -> Value {
         try await working(verb) { () async throws(SnapshotError) in
             let database = try await BlockingThread.run { () throws(SnapshotError) in try self.open() }
+            if damage == .refuse { try self.expectWholeLog(of: database) }
             let (isWhole, value): (Result<Bool, SnapshotError>, Result<Value, SnapshotError>) = await both(
                 { damage == .checkedByWork ? .success(true) : await self.compareDigest(of: database) },
                 { await BlockingThread.run { Result { () throws(SnapshotError) in try work(database) } } })
             // Those who check the database report its log themselves.
-            if damage != .checkedByWork { for note in database.log?.notes ?? [] { display.warn(note) } }
+            if damage != .checkedByWork, let log = database.log {
+                for note in log.notes { note == log.loss ? noteGap(note) : display.warn(note) }
+            }
             guard try isWhole.get() else { throw .badDigest(name) }
             return try value.get()
         }
+    }
+
+    /// Refuses a data directory whose log lacks writes. It is for work that checks the digest itself.
+    package func expectWholeLog() async throws(BackupProblem) {
+        try await read(damage: .checkedByWork) { database throws(SnapshotError) in
+            try self.expectWholeLog(of: database)
+        }
+    }
+
+    /// Why writes can be missing in what was read, as a sentence; nil if the backup is whole, or was not read yet.
+    package var missingWrites: String? { database.withLock { $0?.log?.loss } }
+
+    /// Whoever names the database file itself asks for what it has.
+    private func expectWholeLog(of database: EtcdDatabase) throws(SnapshotError) {
+        guard let log = database.log, let loss = log.loss, EtcdDatabase.isDataFolder(file.path) else { return }
+        let cause =
+            log.isFound ? "is incomplete. \(loss.dropLast())" : "has no write-ahead log, so writes can be missing"
+        let link = log.isFound ? "" : "if the member has a --wal-dir, link that directory to member/wal. Otherwise, "
+        throw SnapshotError(
+            .refused, "the data directory \(name) \(cause)",
+            advice: """
+                \(link)use the data directory of another member, or a backup. If neither is as recent, name the file \
+                \(CommandWords.path(database.path)) to read what is left, or restore it with snapshot restore --salvage
+                """)
     }
 
     /// Writes data directories, which appear only after the whole file was checked.

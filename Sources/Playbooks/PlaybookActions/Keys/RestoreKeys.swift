@@ -333,7 +333,7 @@ struct RestoreKeys: Action, ReadsFiles {
             let keys = try await ExtractedKeys(part.selection, of: backup)
             let leases = try await backup.read { database throws(SnapshotError) in try database.leases() }
             // A revision that is named needs no words.
-            let notes = backup.notes.dropFirst(part.revision == nil ? 0 : 1)
+            let notes = backup.notes.dropFirst(part.revision == nil || backup.choice == nil ? 0 : 1)
             return Past(keys: keys, leases: leases, notes: notes + warnings)
         } catch {
             var failure = StepFailure(error)

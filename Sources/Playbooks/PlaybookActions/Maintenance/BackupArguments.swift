@@ -165,9 +165,19 @@ extension OpenedBackup {
     /// What a report says about the choice of this backup. A run that reuses its plan does not open the backup again,
     /// so the warnings must be among these notes.
     var notes: [StepNote] {
-        guard let choice else { return [] }
+        guard let choice else { return [missingWritesNote].compactMap(\.self) }
         let source = "uses \(choice.path)" + (choice.revision.map { ", revision \($0)" } ?? "") + ", of \(choice.time)"
         return ([source] + (choice.moment?.notes ?? [])).asNotes + choice.gaps.map(StepNote.warning)
+            + [missingWritesNote].compactMap(\.self)
+    }
+
+    /// The entry for a member's database whose log lacks writes.
+    private var missingWritesNote: StepNote? {
+        missingWrites.map { loss in
+            StepNote.warning(loss).raising(
+                .restoreIncomplete, cause: "\(name) may lack writes. \(loss.dropLast())",
+                help: "check the restored keys, and write the newest changes again")
+        }
     }
 }
 

@@ -145,7 +145,8 @@ struct Restore: Action, ReadsFiles {
         let request = request
         let snapshot = try await backup.open(from, at: Moment(at: at, revision: revision), cluster)
         let command = try await StepFailure.wrapping { () async throws(BackupProblem) in
-            try await snapshot.read(damage: .checkedByWork) { database throws(SnapshotError) in
+            try await snapshot.expectWholeLog()
+            return try await snapshot.read(damage: .checkedByWork) { database throws(SnapshotError) in
                 let cluster = try request.cluster(from: database)
                 let folder = try request.folders(of: cluster)[0]
                 try folder.check()
@@ -174,7 +175,9 @@ struct Restore: Action, ReadsFiles {
             try await StepFailure.wrapping { () async throws(BackupProblem) in try await seen.snapshot.restore(request)
             }
         }
-        for note in restored.notes { executor.add(note == restored.revisionWarning ? .warning(note) : StepNote(note)) }
+        for note in restored.notes where note != seen.snapshot.missingWrites {
+            executor.add(note == restored.revisionWarning ? .warning(note) : StepNote(note))
+        }
         if seen.snapshot.directory != nil, let command = seen.snapshot.adoption(by: restored) {
             executor.note(OpenedBackup.advice(toAdopt: command))
         }

@@ -305,7 +305,7 @@ struct Rebuild: Action {
             seen.notes.append(
                 StepNote.warning("the users and passwords of the backup will apply, also to this run\(probe)"))
         }
-        seen.notes += opened.notes.dropFirst()
+        seen.notes += opened.notes.dropFirst(opened.choice == nil ? 0 : 1)
         seen.backup = opened
         seen.source = ["a backup at revision \(identity.revision)"]
         return members

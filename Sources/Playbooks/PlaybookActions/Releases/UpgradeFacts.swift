@@ -88,7 +88,9 @@ struct StoredCluster: Sendable, Equatable {
     static func read(from member: MemberView, _ cluster: DirectReader) async throws(StepFailure) -> StoredCluster {
         let backup = try await OpenedBackup.download(from: member, cluster)
         do throws(BackupProblem) {
-            let facts = try await backup.read { database throws(SnapshotError) in try database.summarizeCluster() }
+            let facts = try await backup.read(damage: .refuseDigest) { database throws(SnapshotError) in
+                try database.summarizeCluster()
+            }
             return StoredCluster(
                 members: facts.members, downgradeTarget: facts.downgradeTarget, isAuthEnabled: facts.isAuthEnabled)
         } catch {

@@ -190,6 +190,11 @@ package struct ParsedJournal: Sendable {
         record.remaining = end?.remaining
         record.attention = end?.attention
         if end == nil {
+            for index in record.steps.indices where isRunning && record.steps[index].error?.kind == FailureRecord.cutOff
+            {
+                record.steps[index].status = .running
+                record.steps[index].error = nil
+            }
             // Only the end of a run judges the cluster's condition.
             record.raise(record.raisedEntries.filter { !$0.code.isCondition }, accepting: [])
             record.error = isRunning ? .goesOn : .died(isOpen, resumption ?? "etcd-playbook resume \(identity.id)")

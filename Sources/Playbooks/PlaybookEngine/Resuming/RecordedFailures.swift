@@ -71,7 +71,7 @@ extension StepRecord {
     /// Whether the step still has something to do.
     var isUnfinished: Bool {
         switch status {
-        case .failed, .refused, .unknown, .notReached: true
+        case .failed, .refused, .unknown, .notReached, .running: true
         case .succeeded, .skipped, .rescued, .planned, .may, .undetermined: false
         }
     }

@@ -63,7 +63,7 @@ struct LoopResults: Sendable {
         case .unknown: 6
         case .refused: 5
         case .failed: 4
-        case .notReached: 3
+        case .notReached, .running: 3
         case .rescued: 2
         case .succeeded, .planned, .may, .undetermined: 1
         case .skipped: 0

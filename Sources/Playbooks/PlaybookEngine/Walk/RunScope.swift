@@ -185,7 +185,7 @@ extension StepRecord.Status {
         case .refused: "was refused"
         case .unknown: "has an unknown outcome"
         case .notReached: "was not reached"
-        case .planned, .may, .undetermined, .succeeded: "has no outputs yet"
+        case .planned, .may, .undetermined, .succeeded, .running: "has no outputs yet"
         }
     }
 }

@@ -30,6 +30,8 @@ typedef struct {
     spawn_place place;
     /// The signal that the child gets when the calling thread ends; 0 for none.
     int death_signal;
+    /// Not 0 if the files that the child creates are closed to other users.
+    int is_private;
 } spawn_request;
 
 /// Starts the child with the default handling of all signals, and none blocked.

@@ -129,6 +129,14 @@ struct EtcdctlTests {
     func mixedDirectories(name: String) async throws { try await EtcdctlTrial.run(name) }
 
     @Test(
+        "Stale data is no silent success, and a result reaches those who must know", .needs(.v35),
+        arguments: [
+            "stale_sources", "called_webhooks", "empty_variables", "variables_of_programs", "running_step",
+            "markdown_outputs", "typed_access",
+        ])
+    func outcomes(name: String) async throws { try await EtcdctlTrial.run(name) }
+
+    @Test(
         "They work on real servers", .needs(.v35),
         arguments: ["keys", "empty", "watch", "members", "shortcuts", "single", "unlocked", "lease_errors"])
     func trials(name: String) async throws { try await EtcdctlTrial.run(name) }

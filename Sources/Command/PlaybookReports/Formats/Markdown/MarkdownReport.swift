@@ -19,6 +19,7 @@ package struct MarkdownReport {
         report.addSteps()
         report.addMembers()
         report.addChanges()
+        report.addOutputs()
         report.addNotes()
         report.addGuards()
         report.addFindings()
@@ -178,6 +179,40 @@ extension MarkdownReport {
         add(shown.restInJSON ?? "")
     }
 
+    /// What the text shows as the outputs of the steps. All of them together have at most `mostRows` lines.
+    mutating func addOutputs() {
+        let steps = StepTree(record).steps
+        let outputs = (isVerbose ? steps : FoldedIterations.folding(steps[...])).flatMap { shown in
+            shown.mainOutputs(isAlone: record.steps.count == 1, isVerbose: isVerbose).map { (shown.step.number, $0) }
+        }
+        guard !outputs.isEmpty else { return }
+        add("### Outputs")
+        let widest = isVerbose ? Int.max : 500
+        func cut(_ line: String) -> String { line.count > widest ? line.prefix(widest) + "…" : line }
+        var room = mostRows
+        for (index, (step, output)) in outputs.enumerated() {
+            guard room > 0 else { return addRest(outputs.count - index, "output") }
+            let title = "**\(MarkdownText.of(output.title))** (step \(step))"
+            switch output.content {
+            case .text(let text):
+                add("\(title): \(MarkdownText.of(cut(text)))")
+                room -= 1
+            case .command(let lines):
+                add(title)
+                add(MarkdownText.block(lines.prefix(room).map { VisibleText.line(cut($0)) }).joined(separator: "\n"))
+                addRest(lines.count - room, "line")
+                room -= lines.count
+            case .table(let table, let rest):
+                var shown = MarkdownTable(table)
+                shown.rows = table.rows.prefix(room).map { row in row.map { MarkdownText.of(cut($0.text)) } }
+                add(title)
+                add(shown.text)
+                if table.rows.count > room { addRest(table.rows.count - room, "row") } else { add(rest ?? "") }
+                room -= table.rows.count
+            }
+        }
+    }
+
     mutating func addNotes() {
         let steps = StepTree(record).steps
         let notes = (isVerbose ? steps : FoldedIterations.folding(steps[...])).flatMap { shown in
@@ -224,6 +259,7 @@ extension MarkdownReport {
         case .undetermined, .may: "❔"
         case .planned: step.effects.isEmpty ? "" : "🔸"
         case .skipped, .notReached: "⏭️"
+        case .running: "⏳"
         }
     }
 

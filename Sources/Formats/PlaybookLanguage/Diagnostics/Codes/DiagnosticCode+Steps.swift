@@ -178,8 +178,8 @@ extension DiagnosticCode {
     package static let unusedSection = warning(
         "EP0424", "a section of a called playbook that does not apply",
         """
-        A run has one lock and one webhook: those of the playbook that is run. A called playbook has other settings, \
-        which are not used. If you need them, write the same section in the calling playbook.
+        A run uses the lock of the playbook that is run, and also its webhook if it has one. A called playbook has other \
+        settings, which are not used. If you need them, write the same section in the calling playbook.
         """,
         wrong: .steps("- include: look.yaml", files: ["look.yaml": "name: look\nlock: {ttl: 3m}\n" + included]),
         right: .steps("- include: look.yaml", files: ["look.yaml": "name: look\n" + included]))
