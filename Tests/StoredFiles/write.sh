@@ -265,6 +265,14 @@ END
 fi
 rm calling.yaml
 
+# The release that added adoptions also added the record of a retention, and version 3 of the retention notes.
+if prints '^  adopt ' snapshot --help >/dev/null; then
+    new_cluster "$advertised"
+    "$tool" run backup --set folder=adopted --set compress=true --set keep_monthly=12
+    mv adopted/etcd-* adopted/etcd-20260101T000000Z.db
+    "$tool" snapshot adopt adopted --new 1,2 --yes
+fi
+
 grep -rlI "$work" . | xargs sed -i "s|$work/files|/opt/playbooks|g"
 chmod -R u=rwX,go=rX .
 cp -rn . "$target"

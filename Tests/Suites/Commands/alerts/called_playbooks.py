@@ -16,7 +16,8 @@ def called_webhooks():
                 {"include": "built-in:backup", "with": {"folder": f"backups-{number}"} | inputs}
                 for number, inputs in enumerate(calls)
             ]
-            (cluster.folder / "job.yaml").write_text(json.dumps({"version": 2, "name": "job", "steps": steps} | sections))
+            playbook = {"version": 2, "name": "job", "steps": steps} | sections
+            (cluster.folder / "job.yaml").write_text(json.dumps(playbook))
             other.messages, other.beats = [], []
             return night(cluster, team, "run", "job.yaml", "--quiet")
 

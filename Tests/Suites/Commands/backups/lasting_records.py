@@ -1,4 +1,4 @@
-"""What a series records about its cluster and its retention still counts after files have gone or were added by hand."""
+"""What a series records about its cluster and its retention still counts after files have come and gone."""
 
 import json
 import time
@@ -40,7 +40,8 @@ def undated_before_restore():
         assert "other-cluster-backups" in night(cluster)
         cluster.tool("snapshot", "adopt", "backups", "--yes", says="the revision fell")
         # The fall makes the choice ambiguous, and the refusal offers the newest backup.
-        cluster.tool("snapshot", "export", "backups", "--to", "-", code=3, says=f"only backups/{files(cluster)[-1].name}")
+        offer = f"only backups/{files(cluster)[-1].name}"
+        cluster.tool("snapshot", "export", "backups", "--to", "-", code=3, says=offer)
         assert not night(cluster)
         cluster.ctl("del", "/key")
         cluster.tool("do", "restore-keys", "from=backups", "keys=/key", "--yes")
@@ -71,7 +72,7 @@ def record_in_bucket():
 
 
 def file_of_either_context():
-    """The backups of a job without a context fit two contexts. The refusal offers them, and the entry's command works."""
+    """The backups of a job without a context fit two contexts. The refusal offers them, and they can be adopted."""
     with Cluster() as cluster:
         contexts = "".join(f"  {name}: {{endpoints: ['{cluster.urls[0]}']}}\n" for name in ("prod", "production"))
         path = cluster.folder / ".config/etcd-playbook/contexts.yaml"

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from backups.retention import RECIPIENT, fill
-from backups.volume import Volume, add_ballast, mounting, space
+from backups.volume import Volume, add_ballast, mounting
 from launcher import (
     call_gateway,
     connect,
@@ -133,9 +133,10 @@ def continued_encryption():
             "version: 2\nname: caller\nsteps: [{include: 'built-in:backup', with: {folder: called}}]\n"
         )
         cluster.env["ETCD_PLAYBOOK_INPUT_ENCRYPT_FOR"] = RECIPIENT
-        cluster.tool("run", "caller.yaml", "--quiet", code=3, says="ETCD_PLAYBOOK_INPUT_ENCRYPT_FOR holds an age public")
+        unused = {"code": 3, "says": "ETCD_PLAYBOOK_INPUT_ENCRYPT_FOR holds an age public key"}
+        cluster.tool("run", "caller.yaml", "--quiet", **unused)
         assert not files(cluster, "called")
-        cluster.tool("follow", "--to", "plain", code=3, says="ETCD_PLAYBOOK_INPUT_ENCRYPT_FOR holds an age public")
+        cluster.tool("follow", "--to", "plain", **unused)
 
 
 def plain_on_purpose():
@@ -285,7 +286,7 @@ def late_losses():
 
 @mounting
 def new_identity():
-    with Cluster() as cluster, Volume(cluster.folder / "volume") as volume, Store(cluster) as store:
+    with Cluster() as cluster, Volume(cluster.folder / "volume"), Store(cluster) as store:
         add_ballast(cluster)
         fill(cluster, "/app/", 30)
         places = ("--set", "folder=volume"), ("--set", "folder=s3://backups/prod", *ENCRYPTED)

@@ -1,7 +1,7 @@
 """Takes each kind of missing or stale data through each command that reads keys from a backup.
 
-The judge knows the newest value of each key. Exit code 0 without a warning or an entry must mean that the result has them
-all, and a source without a fault must give that result in silence.
+The judge knows the newest value of each key. Exit code 0 without a warning or an entry must mean that the result has
+them all, and a source without a fault must give that result in silence.
 """
 
 import base64
@@ -79,7 +79,9 @@ def in_file(cluster, name):
     path = cluster.folder / name
     content = path.read_bytes() if path.exists() else b""
     return {
-        key: value for key, value in TRUTH.items() if value.encode() in content or base64.b64encode(value.encode()) in content
+        key: value
+        for key, value in TRUTH.items()
+        if value.encode() in content or base64.b64encode(value.encode()) in content
     }
 
 
@@ -119,7 +121,7 @@ def stale_sources():
                 rules = {
                     "a silent success is true": ended.returncode or is_true or has_told,
                     "the webhook hears of a false result": is_true or words[0] != "run" or receiver.messages,
-                    "it is refused, and writes nothing": source not in refused or ended.returncode == 3 and not result(),
+                    "it is refused without a write": source not in refused or ended.returncode == 3 and not result(),
                     "it is read": source in refused or ended.returncode == 0 or words[0] == "undelete" and result(),
                     "a whole source is true": source not in whole or is_true,
                     "a whole source is silent": source not in whole or flags != ["--quiet"] or not said,

@@ -31,7 +31,8 @@ def empty_variables():
                 assert ended.returncode == 3 and f"{variable} is set but empty".encode() in ended.stderr, ended
             for words in (
                 ("get", "/tmp/a"), ("plan", "job.yaml"), ("run", "backup"),
-                ("put", "/other", "1", "--context", "production"), ("put", "/other", "2", "--endpoints", cluster.urls[0]),
+                ("put", "/other", "1", "--context", "production"),
+                ("put", "/other", "2", "--endpoints", cluster.urls[0]),
             ):
                 ended = tool(variable, *words)
                 assert ended.returncode == 0, ended
@@ -40,7 +41,7 @@ def empty_variables():
 
 
 def variables_of_programs():
-    """A playbook's command gets no URL of a webhook, a forward gets no secret of rclone, and rclone writes privately."""
+    """A playbook's command gets no webhook, a forward gets no secret of rclone, and rclone writes privately."""
     with Cluster() as cluster:
         hook = "http://127.0.0.1:1/token-of-the-team"
         cluster.env |= {
@@ -49,7 +50,8 @@ def variables_of_programs():
         }
         value = {"command": ["sh", "-c", "env >of-playbook; echo value"]}
         playbook = {
-            "version": 2, "name": "job", "inputs": {"hook": {"type": "string"}}, "notify": {"url": "${{ inputs.hook }}"},
+            "version": 2, "name": "job", "inputs": {"hook": {"type": "string"}},
+            "notify": {"url": "${{ inputs.hook }}"},
             "steps": [{"action": "user-add", "with": {"user": "ann", "password": value}}],
         }
         (cluster.folder / "job.yaml").write_text(json.dumps(playbook))
