@@ -27,7 +27,10 @@ struct InputBinding {
         self.environment = environment
     }
 
-    func bind(_ playbook: Playbook, _ checked: CheckedPlaybook) async throws(SessionFailure) -> Bound {
+    /// - Parameter scope: gets the valid inputs even if others are invalid, so that a webhook can hear of that.
+    func bind(_ playbook: Playbook, _ checked: CheckedPlaybook, into scope: inout Scope) async throws(SessionFailure)
+        -> Bound
+    {
         let files = try await inputFiles()
         let merged = files.merged(for: playbook, at: request.source.path, dropsUnknown: request.inputs.areShared)
         guard !merged.findings.contains(where: \.isError) else {
@@ -46,11 +49,10 @@ struct InputBinding {
             resolution.findings.removeAll { $0.code == .unknownInput }
         }
         let sources = file.map { [$0.source] } ?? []
+        resolution.apply(to: &scope, playbook.inputs)
         guard !resolution.findings.contains(where: \.isError) else {
             throw .mismatch(resolution.findings, checked.sources + sources)
         }
-        var scope = checked.scope
-        resolution.apply(to: &scope, playbook.inputs)
         scope.readFile = Self.content
         scope.predatesEscaping = request.saved?.savedPlan ?? .max <= 5 || request.history?.header.version ?? .max <= 10
         scope.expandHome = HomeFolder(environment).expand

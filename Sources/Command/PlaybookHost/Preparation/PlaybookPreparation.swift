@@ -45,9 +45,10 @@ final class PlaybookPreparation {
         let (started, stamp) = await start(of: playbook)
         let id = NameClaim.runID(at: started, in: request.otherRuns.journals)
         keepFixedTexts()
+        var known = checked.scope
         do throws(SessionFailure) {
             await register(playbook.secrets, ofValues: playbook.secretsOfValues)
-            let inputs = try await InputBinding(request, catalog, environment).bind(playbook, checked)
+            let inputs = try await InputBinding(request, catalog, environment).bind(playbook, checked, into: &known)
             if playbook.omitsCluster(in: inputs.scope) { playbook.cluster = nil }
             let expansion = expand(playbook, in: inputs.scope)
             await register(expansion.secrets, ofValues: expansion.secretsOfValues)
@@ -86,7 +87,7 @@ final class PlaybookPreparation {
             failure.notice =
                 notice
                 ?? (try? RunNotice(
-                    playbook, checked.scope, expand(playbook, in: checked.scope), checked.source, secrets))
+                    playbook, known, expand(playbook, in: known), checked.source, secrets))
             throw failure
         }
     }

@@ -46,6 +46,11 @@ def called_webhooks():
         unusable = run({"notify": "hooks.example/secret-token"})
         assert unusable.code == 0 and "warning: the notify" in unusable.errors and "secret-token" not in unusable.errors
 
+        cluster.env |= {"ETCD_PLAYBOOK_INPUT_NOTIFY": ours["notify"], "ETCD_PLAYBOOK_INPUT_KEEP": ""}
+        invalid = night(cluster, team, "run", "backup", "--quiet")
+        assert invalid.code == 65 and len(invalid.messages) == 1, invalid
+        del cluster.env["ETCD_PLAYBOOK_INPUT_NOTIFY"], cluster.env["ETCD_PLAYBOOK_INPUT_KEEP"]
+
         kill(cluster.members[0])
         down = run(ours)
         assert down.code == 69 and len(down.messages) == 1 and not down.beats, down
