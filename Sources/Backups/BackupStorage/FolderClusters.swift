@@ -32,8 +32,13 @@ package struct FolderClusters: Sendable {
     package private(set) var lineages: [Lineage]?
     package let adoptions: [Adoption]
 
-    /// - Parameter isExact: see ``BackupStores/identities(of:isExact:)``.
-    package init(_ folder: BackupFolder, at address: BackupAddress, _ reader: BackupReader, isExact: Bool = true)
+    /// - Parameters:
+    ///   - isExact: see ``BackupStores/identities(of:isExact:)``.
+    ///   - needsOwners: whether to learn the cluster of a history even if it is the only backup.
+    package init(
+        _ folder: BackupFolder, at address: BackupAddress, _ reader: BackupReader, isExact: Bool = true,
+        needsOwners: Bool = false
+    )
         async throws(BackupProblem)
     {
         let stores = reader.stores
@@ -43,7 +48,7 @@ package struct FolderClusters: Sendable {
         self.home = home
         adoptions = try await Adoption.all(in: folder.adoptions.filter { home.name.hasPrefix($0.folder.name) }, stores)
         backups = try await stores.identities(of: folder.backups, isExact: isExact).map { Backup(identity: $0) }
-        if let followed = folder.followed { try await add(followed, reader) }
+        if let followed = folder.followed { try await add(followed, reader, needsOwners: needsOwners) }
         if hasOwn { setAsideSubdirectories() }
     }
 
@@ -85,9 +90,11 @@ package struct FolderClusters: Sendable {
 
     /// Adds the histories that can be restored. A snapshot can take long to read, so that is done only where the files
     /// with changes leave the cluster open.
-    private mutating func add(_ followed: ContinuousBackupStore, _ reader: BackupReader) async throws(BackupProblem) {
+    private mutating func add(_ followed: ContinuousBackupStore, _ reader: BackupReader, needsOwners: Bool)
+        async throws(BackupProblem)
+    {
         let histories = followed.histories.filter { !$0.snapshots.isEmpty }
-        guard backups.count + histories.count > 1 else {
+        guard needsOwners || backups.count + histories.count > 1 else {
             backups += histories.map { Backup($0, in: nil) }
             return
         }

@@ -10,6 +10,9 @@ package struct SkippedFile: Sendable {
     /// When it was written, as far as its name and its date tell, in milliseconds since 1970.
     package let taken: Int64
 
+    /// False for a symlink that leads to no file.
+    package private(set) var exists = true
+
     /// This call blocks.
     init(_ path: String, reason: String) {
         self.path = path
@@ -31,6 +34,7 @@ package struct SkippedFile: Sendable {
             // The other disk may not be mounted. Without a time in its name, the link may have outlived any backup.
             guard BackupIdentity.hasTime(in: link) else { return nil }
             self.init(link, reason: "leads to no file")
+            exists = false
         }
     }
 }

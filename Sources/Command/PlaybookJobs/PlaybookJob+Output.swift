@@ -365,7 +365,7 @@ extension PlaybookJob {
 
     // Exit code 73 promises that nothing was changed.
     private static func exitCode(of record: RunRecord, unwritten failure: SessionFailure) -> Int32 {
-        let changed = record.kind == .run && record.steps.contains { $0.changed || $0.status == .unknown }
+        let changed = record.kind == .run && record.steps.contains(where: \.mayHaveChanged)
         guard record.exitCode == 0 || !changed else { return record.exitCode }
         return changed ? Verdict.failed.exitCode : failure.verdict.exitCode
     }

@@ -63,7 +63,7 @@ package struct RunRecord: Sendable, Codable {
     }
 
     private static func haveChanged(_ steps: [StepRecord]) -> Bool {
-        steps.contains { $0.changed || $0.status == .unknown }
+        steps.contains(where: \.mayHaveChanged)
     }
 
     package enum Confirmation: String, Sendable, Codable {

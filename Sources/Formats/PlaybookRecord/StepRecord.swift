@@ -95,6 +95,13 @@ package struct StepRecord: Sendable {
     }
 }
 
+extension StepRecord {
+    /// Whether it has changed the cluster, or has begun a change whose outcome is not known.
+    package var mayHaveChanged: Bool {
+        changed || status == .unknown || status == .running && effects.contains { $0.outcome == .unknown }
+    }
+}
+
 /// One effect with its plan and its outcome.
 package struct EffectRecord: Sendable {
     package var id: String

@@ -39,6 +39,7 @@ from alerts.waiting import dead_cluster, late_cluster, writing_webhook
 from backups.lasting_records import (
     file_of_either_context,
     former_members,
+    only_history,
     record_in_bucket,
     undated_before_restore,
 )
@@ -357,7 +358,7 @@ TRIALS = {
         room, year, lifetimes,
         two_histories, history_beside_snapshot, adopted_history, denied_snapshot, replaced_members, unlisted_members,
         marked_twins, continued_encryption, plain_on_purpose,
-        former_members, undated_before_restore, record_in_bucket, file_of_either_context,
+        former_members, undated_before_restore, record_in_bucket, file_of_either_context, only_history,
         encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,

@@ -43,6 +43,7 @@ struct FolderStore: BackupStore {
                 try add(top, below: below + name + "/", prefix, withFolders, to: &listing)
             } else if below.isEmpty, BackupFolder.isNameOfSnapshot(name), let link = SkippedFile(link: folder + name) {
                 listing.skipped.append(link)
+                guard link.exists else { continue }
                 listing.gaps.append("\(link.path) \(link.reason), and is ignored; to use it, specify it directly")
             }
         }

@@ -60,7 +60,7 @@ extension LocalMember {
         guard damage != nil, let restore = restoreOfOwnData else { return Remedy(help: help) }
         return Remedy(
             help: help + ". If no other member has the data, restore this member's data before you turn to a backup. "
-                + "\(possibleLoss):\n\(Remedy.line(restore))")
+                + "\(possibleLoss):\n\(lines(of: restore))")
     }
 
     /// The member's own data is newer than any backup, so it comes first.
@@ -72,9 +72,10 @@ extension LocalMember {
                 help: keep + ". It has no database, so restore the newest backup: etcd-playbook snapshot restore --help"
             )
         }
+        let link = linkToLog.map { ". Before the restore, link the write-ahead log into the data directory:\n\($0)" }
         return Remedy(
             help: """
-                \(keep). Restore its own data into a new directory. \(possibleLoss). \(stepsAfterRestore)
+                \(keep). Restore its own data into a new directory. \(possibleLoss). \(stepsAfterRestore)\(link ?? "")
                 """, command: restore)
     }
 
@@ -93,7 +94,7 @@ extension LocalMember {
         }
         return Remedy(
             help: help + " its own data into a new directory with the following command. \(possibleLoss). "
-                + "\(stepsAfterRestore):\n\(Remedy.line(restore))", command: command)
+                + "\(stepsAfterRestore):\n\(lines(of: restore))", command: command)
     }
 
     /// An only member that has lost its write-ahead log does not exit, but never serves.
@@ -103,7 +104,7 @@ extension LocalMember {
             help: """
                 \(Advice.checkConnection). If \(name) is the only member, and serves no client at all, stop etcd, and \
                 restore its own data into a new directory with the following command. \(possibleLoss). \
-                \(stepsAfterRestore):\n\(Remedy.line(restore))
+                \(stepsAfterRestore):\n\(lines(of: restore))
                 """)
     }
 
@@ -115,6 +116,17 @@ extension LocalMember {
             ? "" : "move the old files in \(settings.logFolder) aside, move the files of \(restoredLog) there, "
         return "Then stop etcd, swap the contents of the two directories, \(logSteps)and start etcd. "
             + "Use a backup only if the restore fails, or if keys are missing"
+    }
+
+    /// The command that makes a separate log visible to a restore, which looks only into the data directory.
+    private var linkToLog: String? {
+        let inside = settings.dataFolder.replacing(/\/+$/, with: "") + "/member/wal"
+        guard isFolder(settings.logFolder), !isFolder(inside) else { return nil }
+        return CommandWords.line(["ln", "-s", settings.logFolder, inside])
+    }
+
+    private func lines(of restore: [String]) -> String {
+        [linkToLog, Remedy.line(restore)].compactMap(\.self).joined(separator: "\n")
     }
 
     /// The command that writes the member's data into a new directory, as a cluster of one; nil without a database.

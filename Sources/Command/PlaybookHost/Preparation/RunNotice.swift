@@ -1,6 +1,6 @@
 package import PlaybookEngine
 package import PlaybookLanguage
-import PlaybookRecord
+package import PlaybookRecord
 import YAMLSyntax
 
 /// The webhooks that receive the result of a run: that of the playbook's `notify:`, or else those of the playbooks that it
@@ -11,7 +11,9 @@ package struct RunNotice: Sendable {
     package let secrets: any SecretResolving
     /// The playbook's own section; nil if those of called playbooks apply.
     private let own: NotifySettings?
-    /// The codes that every called playbook with a receiver accepts.
+    /// For each of the receivers, the number of the step that calls its playbook; empty for the playbook's own.
+    private let callers: [Int]
+    /// The codes that every called playbook with a `notify:` accepts.
     private(set) var accepted: Set<AttentionCode> = []
     /// Says which called playbooks have a webhook that cannot be used. That stops no run.
     package private(set) var warnings: [String] = []
@@ -33,10 +35,16 @@ package struct RunNotice: Sendable {
                 .invalid, "notify depends on values that are known only at run time: \(names.joined(separator: ", "))")
         case nil: break
         }
-        var called: [(settings: NotifySettings, accepted: Set<AttentionCode>)] = []
+        var called: [(settings: NotifySettings, step: Int)] = []
+        var lists: [Set<AttentionCode>] = []
         var unusable: Set<String> = []
         for (call, scope) in expansion.notifyingCalls where own?.hasAddress != true {
             let scope = PlaybookChecker.clusterScope(scope)
+            if case .bound(let accepted)? = call.accept.map({ AcceptedCodes.bind($0, in: scope) }) {
+                lists.append(accepted.codes)
+            } else {
+                lists.append([])
+            }
             guard case .bound(let settings)? = call.notify.map({ NotifySettings.bind($0, in: scope) }) else {
                 unusable.insert(call.name)
                 continue
@@ -44,20 +52,26 @@ package struct RunNotice: Sendable {
             guard settings.hasAddress else { continue }
             // Otherwise, only the first bad night would show a mistake in the URL.
             if settings.webhook.url?.isUsable == false { unusable.insert(call.name) }
-            if case .bound(let accepted)? = call.accept.map({ AcceptedCodes.bind($0, in: scope) }) {
-                called.append((settings, accepted.codes))
-            } else {
-                called.append((settings, []))
-            }
+            called.append((settings, call.number))
         }
         guard own != nil || !called.isEmpty || !unusable.isEmpty else { return nil }
         self.own = called.isEmpty ? own : nil
         receivers = called.isEmpty ? [own ?? NotifySettings()] : called.map(\.settings)
-        accepted = called.dropFirst().reduce(called.first?.accepted ?? []) { $0.intersection($1.accepted) }
+        callers = called.map(\.step)
+        if !called.isEmpty { accepted = lists.reduce(lists[0]) { $0.intersection($1) } }
         warnings = unusable.sorted().map {
             "the notify of \"\($0)\" cannot be used, because a URL or another setting is invalid, or is known only during the run; "
                 + "correct the inputs of the call, or write the section in the playbook that is run"
         }
+    }
+
+    /// The heartbeats of a run. After a successful one, a call that was skipped must not tell its monitor that all is well.
+    package func heartbeats(after record: RunRecord, hasSucceeded: Bool) -> [WebhookFields] {
+        receivers.indices.filter { index in
+            guard hasSucceeded, !callers.isEmpty else { return true }
+            let step = callers[index]
+            return record.steps.count { $0.number == step && $0.status == .succeeded } >= callers.count { $0 == step }
+        }.compactMap { receivers[$0].heartbeat?.webhook }
     }
 
     /// One hindrance for each URL that an input has made unusable. None of them quotes the URL.

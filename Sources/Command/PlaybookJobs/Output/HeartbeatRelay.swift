@@ -37,7 +37,7 @@ struct HeartbeatRelay {
         guard record.isScheduledWork, exitCode == 0 || output.isOneOfSeveral else { return }
         var note = Note()
         var isComplete = true
-        for fields in notice?.receivers.compactMap(\.heartbeat?.webhook) ?? [] {
+        for fields in notice?.heartbeats(after: record, hasSucceeded: exitCode == 0) ?? [] {
             do throws(StepFailure) {
                 guard let secrets = notice?.secrets,
                     let heartbeat = try await Webhook(fields, secrets)?.changingURL({ Fleet.path($0, of: context) }),

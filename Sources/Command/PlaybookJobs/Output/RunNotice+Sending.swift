@@ -42,7 +42,7 @@ extension RunRecord {
     /// Describes the result of a run.
     fileprivate var endings: Set<NotifySettings.Ending> {
         var endings: Set = [ending]
-        if steps.contains(where: { $0.changed || $0.status == .unknown }) { endings.insert(.changed) }
+        if steps.contains(where: \.mayHaveChanged) { endings.insert(.changed) }
         if !alerts.isEmpty { endings.insert(.attention) }
         return endings
     }

@@ -286,7 +286,7 @@ enum RunSummary {
     /// - Parameter before: added to the changes if an earlier process made them.
     private static func changed(_ steps: [StepRecord], _ before: String) -> String {
         let changed = steps.count(where: \.changed)
-        let mayHave = steps.contains { $0.status == .unknown }
+        let mayHave = steps.contains(where: \.mayHaveChanged)
         guard changed == 0 else { return "\(HumanValue.count(changed, "step")) changed the cluster\(before)" }
         return mayHave ? "the cluster may have been changed\(before)" : "the cluster is unchanged"
     }
@@ -343,7 +343,7 @@ extension Verdict {
 
 extension RunRecord {
     /// Whether a step has changed, or may have changed, the cluster.
-    var hasChanges: Bool { kind == .run && steps.contains { $0.changed || $0.status == .unknown } }
+    var hasChanges: Bool { kind == .run && steps.contains(where: \.mayHaveChanged) }
 
     /// The local files that the run wrote.
     var savedFiles: [String] { kind == .run ? steps.flatMap(\.savedFiles) : [] }

@@ -27,7 +27,7 @@ package struct AdoptionProposal: Sendable {
                 advice: "specify the directory, and then the backups in it whose clusters are one")
         }
         stores = source.reader.stores
-        var all = try await FolderClusters(folder, at: source.address, source.reader)
+        var all = try await FolderClusters(folder, at: source.address, source.reader, needsOwners: true)
         await all.examineUnknown(named: names, source.reader, display)
         let clusters = try all.clusters(named: names, in: source.name)
         home = all.home

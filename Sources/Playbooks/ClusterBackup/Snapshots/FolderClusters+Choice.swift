@@ -69,9 +69,12 @@ extension BackupFolder {
         guard let file = skipped.max(by: { $0.taken < $1.taken }), file.taken / 1000 >= time.milliseconds / 1000 else {
             return
         }
+        let lines =
+            file.exists
+            ? ["name the backup that you mean:", source.naming(file.path)]
+            : ["mount the disk to which it leads. If that file is gone, remove the link, or name the older backup:"]
         throw BackupProblem(
             .database(.refused), "\(file.path) \(file.reason), and it may be the newest backup in \(source.name)",
-            advice: (["name the backup that you mean:"] + [file.path, chosen].map(source.naming))
-                .joined(separator: "\n"))
+            advice: (lines + [source.naming(chosen)]).joined(separator: "\n"))
     }
 }

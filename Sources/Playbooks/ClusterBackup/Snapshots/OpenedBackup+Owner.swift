@@ -40,6 +40,14 @@ extension OpenedBackup {
         choice?.clusters.home == place?.folder ? choice?.clusters : nil
     }
 
+    /// The same with the cluster of this backup, which the choice need not know if the directory has no other.
+    package func directoryWithOwner() async -> FolderClusters? {
+        guard var directory, let path = choice?.path else { return nil }
+        let isUnknown = directory.backups.contains { $0.identity.path == path && !$0.identity.owner.isKnown }
+        if isUnknown, let content = try? await identity() { directory.learn(content, of: path) }
+        return directory
+    }
+
     /// Whether the backup is known to be of another cluster than this one. That decides nothing, and is only a warning.
     ///
     /// - Parameter hasAllMembers: false if the cluster has not listed its members, so that only a cluster ID can tell.

@@ -171,13 +171,15 @@ extension OpenedBackup {
             + [missingWritesNote].compactMap(\.self)
     }
 
+    private var missingWritesNote: StepNote? { missingWrites.map { .missingWrites($0, in: name) } }
+}
+
+extension StepNote {
     /// The entry for a member's database whose log lacks writes.
-    private var missingWritesNote: StepNote? {
-        missingWrites.map { loss in
-            StepNote.warning(loss).raising(
-                .restoreIncomplete, cause: "\(name) may lack writes. \(loss.dropLast())",
-                help: "check the restored keys, and write the newest changes again")
-        }
+    static func missingWrites(_ loss: String, in source: String) -> StepNote {
+        StepNote.warning(loss).raising(
+            .restoreIncomplete, cause: "\(source) may lack writes. \(loss.dropLast())",
+            help: "check the restored keys, and write the newest changes again")
     }
 }
 

@@ -13,7 +13,7 @@ extension RebuildRun {
         guard !executor.reader.isRehearsal else { return }
         let members = seen.layout.kept.map { RestoredCluster.Member(name: $0.name, peerURLs: $0.peerURLs) }
         guard let new = (try? RestoredCluster(members, token: proof.token)).map({ BackupOwner($0) }) else { return }
-        if let directory = seen.backup?.directory, let from = step.from,
+        if let directory = await seen.backup?.directoryWithOwner(), let from = step.from,
             case let replaced = replacedCluster.filter(directory.hasBackup), !replaced.isEmpty
         {
             do throws(StepFailure) {

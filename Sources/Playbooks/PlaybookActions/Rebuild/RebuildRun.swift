@@ -163,7 +163,9 @@ struct RebuildRun: Sendable {
             try await perform(.send, seen.layout, script) { try await data.send(to: $0.name, through: $1) }
             return await proof.value()
         }
-        data.restored.notes.forEach(executor.note)
+        data.restored.notes.filter { !data.restored.losses.contains($0) }.forEach(executor.note)
+        // The plan of a rebuild from a backup has this entry already.
+        for loss in data.restored.losses where seen.backup == nil { executor.add(.missingWrites(loss, in: "the disk")) }
         do { return try proof.get() } catch { throw StepFailure(error) }
     }
 

@@ -81,6 +81,8 @@ extension Command {
             for command in ["list", "verify"] { (try await folder.run("snapshot", command, "old")).expect(0, words) }
             try folder.write("BZh91AY&SY", to: "old/etcd-20200103T000000Z.db.bz2")
             (try await folder.shell("cd old; ln -s new/*.db link.db")).expect(0)
+            (try await folder.run("snapshot", "status", "old")).expect(3, "old/link.db is a symlink")
+            (try await folder.shell("touch -d 2019-01-01 old/link.db")).expect(0)
             (try await folder.run("snapshot", "status", "old"))
                 .expect(0, "bzip2 -dk old/etcd-20200103T000000Z.db.bz2", "old/link.db is a symlink")
             try await save("old/etcd-20200105T000000Z.db")

@@ -42,6 +42,17 @@ def called_webhooks():
         accepting = ours | {"accept": ["mass-deletion"]}
         assert lose(accepting).is_silent
         assert lose(accepting, theirs).code == 0 and len(other.messages) == 1
+        assert len(lose(accepting, {}).messages) == 1
+
+        # Only the run shows that this call is skipped.
+        steps = [
+            {"id": "look", "action": "check-health"},
+            {"include": "built-in:backup", "when": 'steps.look.status == "failed"', "with": ours},
+        ]
+        skipped = run(steps=steps)
+        assert skipped.code == 0 and not skipped.beats, skipped
+        looped = [{"include": "built-in:backup", "for-each": ["a", "b"], "with": ours | {"folder": "${{ item }}"}}]
+        assert run(steps=looped).beats == ["/beat"]
 
         unusable = run({"notify": "hooks.example/secret-token"})
         assert unusable.code == 0 and "warning: the notify" in unusable.errors and "secret-token" not in unusable.errors

@@ -4,7 +4,7 @@ import json
 import time
 from dataclasses import replace
 
-from backups.mixed_directories import count_clusters, move_member
+from backups.mixed_directories import count_clusters, follow_briefly, move_member
 from backups.series import Store, files, night
 from launcher import kill
 from world import Cluster
@@ -46,6 +46,20 @@ def undated_before_restore():
         cluster.ctl("del", "/key")
         cluster.tool("do", "restore-keys", "from=backups", "keys=/key", "--yes")
         assert cluster.ctl("get", "/key") == b"/key\ncurrent\n"
+
+
+def only_history():
+    """The command that a restore prints also adopts a continuous backup with a single history."""
+    with Cluster() as cluster:
+        follow_briefly(cluster, cluster, "first", "followed", puts=1)
+        kill(cluster.members[0])
+        (cluster.folder / "m0").rename(cluster.folder / "old")
+        restored = json.loads(cluster.tool("snapshot", "restore", "followed", "--data-dir", "m0", "--format", "json"))
+        cluster.tool(*restored["adoption"][1:], "--yes")
+        cluster.start(0)
+        cluster.wait()
+        follow_briefly(cluster, cluster, "second", "followed")
+        assert count_clusters(cluster, "followed") == 1
 
 
 def record_in_bucket():

@@ -53,6 +53,7 @@ def make_sources(folder):
         "unmounted": {earlier: "old.db", later: "../nowhere/new.db"},
         "oldest-elsewhere": {earlier: "../old.db", later: "new.db"},
         "with-latest": {earlier: "old.db", later: "new.db", "latest.db": f"./{later}"},
+        "oldest-gone": {earlier: "../nowhere/old.db", later: "new.db"},
     }
     for directory, entries in directories.items():
         (folder / directory).mkdir()
@@ -63,7 +64,7 @@ def make_sources(folder):
                 shutil.copyfile(folder / origin, folder / directory / name)
     os.utime(folder / "undated-elsewhere/old.db", (time.time() - 3600,) * 2)
     return (
-        ["whole", "with-latest"],
+        ["whole", "with-latest", "oldest-gone"],
         ["corrupt", "without-log", "newest-elsewhere", "undated-elsewhere", "unmounted"],
         ["corrupt/member/snap/db", "without-log/member/snap/db", "oldest-elsewhere"],
     )
