@@ -159,7 +159,8 @@ struct RebuildTests {
             follower.signal(SIGTERM)
             _ = await follower.wait()
             let time = try hosts.folder.read("time")
-            (try await hosts.rebuild("from=followed", "at=\(time)", "go-back=true")).expect(0, "revision 2")
+            (try await hosts.rebuild("from=followed", "at=\(time)", "go-back=true")).expect(
+                0, "revision 2", "has adopted the backups")
             try await hosts.expectKeys(["early"])
 
             let member = hosts.cluster.members[0]
@@ -192,12 +193,16 @@ struct RebuildTests {
                 "from=backups", "go-back=true", "decrypt-with={env: KEY}", adding: ["KEY": key])
             back.expect(0)
             try await hosts.expectKeys(["early"])
+            let next = try await hosts.tool(backup + ["--quiet", "--fail-on-attention"])
+            next.expect(0)
 
             let saved = try #require(hosts.folder.names.first { $0.hasPrefix("before-rebuild-") })
             (try await hosts.folder.shell("head -c 21 \(saved)")).expect(0, "age-encryption.org/v1")
             let forward = try await hosts.rebuild(
                 "from=\(saved)", "go-back=true", "decrypt-with={env: KEY}", adding: ["KEY": key])
-            forward.expect(0)
+            // The file was named, so only the operator knows which directory has the backups.
+            forward.expect(0, "snapshot adopt")
+            #expect(!forward.says("other-cluster-backups"), "\(forward)")
             try await hosts.expectKeys(["early", "late"])
         }
     }
