@@ -9,7 +9,7 @@ backup:
   notify: true
   heartbeat: true
   others: [second_folder, keep, keep_daily, keep_weekly, keep_monthly, keep_yearly, detect_mass_deletion, compress,
-    accept]
+    even_if_plain, accept]
 check-control-plane:
   others: [prefix, wait]
 health-check:
@@ -21,8 +21,8 @@ kubeadm-weekly:
   encrypt_for: true
   notify: true
   heartbeat: true
-  others: [endpoints, pki, voters, keep, detect_mass_deletion, min_reclaim, min_reclaim_share, rest, order, max_data,
-    allow_downtime, accept, max_quota_usage]
+  others: [endpoints, pki, voters, even_if_plain, keep, detect_mass_deletion, min_reclaim, min_reclaim_share, rest,
+    order, max_data, allow_downtime, accept, max_quota_usage]
 rolling-defragmentation:
   notify: true
   heartbeat: true
@@ -30,4 +30,4 @@ rolling-defragmentation:
 space-recovery:
   folder: backup
   encrypt_for: true
-  others: [keep_revisions, allow_downtime, remove_learners, below]
+  others: [keep_revisions, allow_downtime, remove_learners, below, even_if_plain]

@@ -34,7 +34,7 @@ def runs():
         cluster.tool("resume", says="of half did not finish")
 
         for line in "user delete nobody", "user revoke-role nobody r", "role delete nobody":
-            cluster.tool(*line.split(), "--yes", says="nobody does not exist")
+            cluster.tool(*line.split(), "--yes", code=1, says="nobody does not exist")
 
         # Saved plans of 0.5.0 have these two calls, and they need no temporary permissions.
         cluster.ctl("role", "add", "five")
@@ -97,7 +97,7 @@ def runs():
         for guess, says in ("loop", "for-each"), ("backup", "snapshot: "), ("member", "db_size_in_use"):
             cluster.tool("explain", guess, says=says)
         cluster.ctl("user", "add", "ann:first")
-        cluster.tool("user", "add", "ann:Kq7vXw2mZp9s", says="keeps its password")
+        cluster.tool("user", "add", "ann:Kq7vXw2mZp9s", code=1, says="keeps its password")
 
         for key in "inputs", "for-each", "when", "retry":
             example = cluster.tool("explain", key).decode().partition("Example\n")[2]

@@ -418,7 +418,7 @@ def silence():
             assert not ended.returncode and re.fullmatch(rb"(warning: etcd 3.*\n( +.*\n)*)*", ended.stderr), ended
         assert cluster.run(TOOL, "put", "a", "1", "--verbose").stderr
         cluster.ctl("user", "add", "ann:first")
-        cluster.tool("user", "add", "ann", given=b"second\n", says="keeps its password")
+        cluster.tool("user", "add", "ann", given=b"second\n", code=1, says="keeps its password")
         cluster.tool("lease", "revoke", "abc", "--confirm", "lease-revoke", says="does not exist")
         cluster.tool("get", "a", "--limit=1", "--limit=2", says="--limit is given more than once")
         cluster.members[2].kill()
