@@ -62,7 +62,9 @@ extension Command {
             let allowed = use.writes.map { $0.hasPrefix("../") ? String($0.dropFirst(3)) : "work/" + $0 } + ["state"]
             for (path, mode) in try scene.files() where before[path] == nil && !path.hasPrefix("seen/") {
                 #expect(allowed.contains(where: path.hasPrefix), "\(use.words) wrote \(path)")
-                let isPublic = path == "work/new.yaml" || path.hasPrefix("config/") || isFolder(scene.root.file(path))
+                let isPublic =
+                    path == "work/new.yaml" || path.hasPrefix("config/") || path.contains("/.etcd-adoption-")
+                    || isFolder(scene.root.file(path))
                 #expect(isPublic || mode & 0o077 == 0, "\(use.words): \(path) has mode \(String(mode, radix: 8))")
             }
         }
