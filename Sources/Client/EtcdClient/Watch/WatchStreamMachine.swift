@@ -49,8 +49,9 @@ package struct WatchStreamMachine: SharedStreamMachine {
     private var watches: [Int: Watch] = [:]
     private var numbers: [Int64: Int] = [:]
     private var isOpen = false
-    /// Whether the newest stream has had a watch that did not ask for parts.
-    private var hasAskedForWhole = false
+    /// How many streams in parts may still follow a response that was too large. One is not enough: etcd does not
+    /// split a response that was ready before it had confirmed the creation of the watch, which happens on a busy host.
+    private var attemptsInParts = 0
     /// The watches to create, in this order; some may have ended in the meantime.
     private var toCreate: [Int] = []
     /// Created, but without a response yet, starting at `answered`.
@@ -154,7 +155,6 @@ package struct WatchStreamMachine: SharedStreamMachine {
 
     package mutating func open(now: ContinuousClock.Instant) {
         isOpen = true
-        hasAskedForWhole = false
         history.open()
         progress = ProgressRequests()
         toCreate = watches.keys.sorted()
@@ -177,8 +177,8 @@ package struct WatchStreamMachine: SharedStreamMachine {
     }
 
     package mutating func askForSmallerResponses() -> Bool {
-        guard hasAskedForWhole else { return false }
-        hasAskedForWhole = false
+        guard attemptsInParts > 0 else { return false }
+        attemptsInParts -= 1
         // The error does not tell which watch the response was for.
         for number in watches.keys { watches[number]?.wantsParts = true }
         return true
@@ -196,7 +196,7 @@ package struct WatchStreamMachine: SharedStreamMachine {
         while pace == .together || created.isEmpty, let number = waiting.popFirst() {
             guard let watch = watches[number], !watch.isHeld, case .nowhere = watch.stage else { continue }
             step.commands.append(.create(watch.request, revision: watch.state.start, inParts: watch.wantsParts))
-            if !watch.wantsParts { hasAskedForWhole = true }
+            if !watch.wantsParts { attemptsInParts = 2 }
             watches[number]?.stage = .creating
             watches[number]?.doubtsProgressUpTo = progress.unanswered > 0 ? .max : 0
             watches[number]?.doubtfulNotifications = progress.unanswered

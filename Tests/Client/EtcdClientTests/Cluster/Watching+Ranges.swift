@@ -82,7 +82,8 @@ extension OnClusters.Watching {
                 #expect(update.revision == deleted.header.revision)
                 #expect(update.events.count == 6)
                 #expect(update.events.allSatisfy { $0.kind == .delete && $0.previous?.value.count == 1 << 20 })
-                if hasLimit { #expect(streams.count == 2) }
+                // On a busy host, etcd may ignore the first request for parts.
+                if hasLimit { #expect((2...3).contains(streams.count)) }
             }
         }
     }

@@ -65,11 +65,18 @@ struct WatchFragmentTests {
         #expect(server.requests.map(\.startRevision) == [0, 8])
     }
 
-    @Test("It ends if a fragment is too large as well")
-    func tooLargeAgain() async {
+    @Test("It asks again if the server ignores the request for fragments once")
+    func ignoredOnce() async throws {
         let server = LimitedServer(failures: 2, Self.ofServer)
+        #expect(try await server.firstRevision() == 8)
+        #expect(server.requests.map(\.startRevision) == [0, 8, 8])
+    }
+
+    @Test("It ends if the fragments are too large as well")
+    func tooLargeAgain() async {
+        let server = LimitedServer(failures: .max, Self.ofServer)
         let error = await #expect(throws: EtcdError.self) { try await server.firstRevision() }
         #expect(error?.code == .responseTooLarge)
-        #expect(server.requests.map(\.fragment) == [false, true])
+        #expect(server.requests.map(\.fragment) == [false, true, true])
     }
 }

@@ -303,6 +303,8 @@ struct WatchStreamMachineTests {
         #expect(sent() == ["3@5"])
         #expect(loseToLargeResponse())
         #expect(sent() == ["1@13 in parts", "2@11 in parts", "3@5 in parts"])
+        #expect(loseToLargeResponse())
+        #expect(sent() == ["1@13 in parts", "2@11 in parts", "3@5 in parts"])
         #expect(!loseToLargeResponse())
     }
 
