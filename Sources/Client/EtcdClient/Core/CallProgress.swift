@@ -72,8 +72,8 @@ struct CallProgress {
         if failure.code == .deadlineExceeded, let reason {
             // Whether the deadline passed during an attempt or between two is random, so the error also mentions the
             // last failure.
-            failure.message += "; before that, \(reason.message)"
             failure.lacksLogin = reason.code == .userEmpty || reason.code == .invalidAuthToken
+            failure.message += "; before that, \(reason.code == .userEmpty ? askedForLogin : reason.message)"
             if failure.outcome == .notSent && reason.code == .unavailable { failure.code = .unavailable }
         }
         if failure.code == .unavailable && failure.outcome == .notSent && failure.endpoints.count > 1 {
@@ -94,4 +94,6 @@ extension EtcdError {
 }
 
 private let notTried = "no endpoint was tried"
+/// etcd's own words, "user name is empty", would blame the configuration.
+private let askedForLogin = "the member asked for a login"
 private let callCancelled = "the call was cancelled"

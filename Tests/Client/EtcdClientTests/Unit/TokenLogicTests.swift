@@ -85,6 +85,7 @@ struct TokenLogicTests {
             }
             let error = await #expect(throws: EtcdError.self) { try await client.status(of: client.endpoints[0]) }
             #expect(error?.code == .deadlineExceeded && error?.lacksLogin == asksForLogin)
+            #expect(error?.message.hasSuffix("the member asked for a login") == asksForLogin)
         }
     }
 
