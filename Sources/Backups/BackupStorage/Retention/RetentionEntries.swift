@@ -75,18 +75,20 @@ extension RetentionPolicy {
             + "\(others.count == 1 ? "cluster has" : "clusters have") \(HumanValue.list(others.map(\.words)))"
         let permission = inventory.hidesAdoptions ? "let the job list the hidden files \(Adoption.prefix)*, and " : ""
         let separation = "give each cluster its own directory, such as backups/{context}, and move its files"
+        let adoption =
+            ["snapshot", "adopt", folder.operand]
+            + inventory.clusters.map { CommandWords.path(BackupAddress($0.newest).lastName) }
         if let sign = inventory.clusters.signOfNeighbours {
             let remedy = Remedy(
                 help: "these may be separate clusters, because \(sign). If so, \(separation). If all are this cluster, "
-                    + "\(permission)adopt them with the command that the list of backups shows",
+                    + "\(permission)adopt them:\n\(Remedy.line(adoption))\nFirst compare their backups",
                 command: ["snapshot", "list", folder.operand])
             return Message(Attention(.otherClusterBackups, cause, remedy: remedy))
         }
         let remedy = Remedy(
             help: "if another cluster writes there, \(separation). If all are this cluster, as after a restore, "
                 + "\(permission)adopt them",
-            command: ["snapshot", "adopt", folder.operand]
-                + inventory.clusters.map { CommandWords.path(BackupAddress($0.newest).lastName) })
+            command: adoption)
         return Message(Attention(.otherClusterBackups, cause, remedy: remedy))
     }
 

@@ -101,6 +101,7 @@ def file_of_either_context():
         (entry,) = report["attention"]
         # Two names may be two clusters, so the next command only shows them.
         assert "snapshot list backups" in " ".join(entry["command"]), entry
-        cluster.tool("snapshot", "adopt", "backups", *(file.name for file in files(cluster)), "--yes",
-                     says="the contexts prod and production")
+        (adoption,) = [line.split()[1:] for line in entry["help"].splitlines() if line.startswith("etcd-playbook ")]
+        assert sorted(adoption[3:]) == sorted(file.name for file in files(cluster)), entry
+        cluster.tool(*adoption, "--yes", says="the contexts prod and production")
         assert count_clusters(cluster, "backups") == 1
