@@ -117,8 +117,8 @@ extension RealStoreTests {
         let series = try #require(BackupSeries(missing))
         let policy = try await series.policy(
             keeping: Retention(newest: 2), beside: BackupNotes(BackupOwner(members: [7]), revision: 9), stores)
-        // In a folder, only the header of an encrypted file says what such bytes are.
-        let known = stores.path(of: top) == nil ? written : written.suffix(2)
+        // In a folder, such bytes count as a backup only by the notes inside a compressed or encrypted file.
+        let known = stores.path(of: top) == nil ? written : written.suffix(4)
         #expect(policy.surplus.map(\.address) == known.dropLast())
         if stores.path(of: top) == nil {
             let problem = await #expect(throws: BackupProblem.self) { try await reader.fetch(missing) }
