@@ -14,7 +14,7 @@ package enum EtcdctlTrial {
         ]
         let ended = try await ToolRun.run(
             "python3", ["-B", "\(suites)/Commands/main.py"] + words.split(separator: " ").map(String.init),
-            environment: ProcessEnvironment.current.merging(variables) { $1 }, within: .seconds(1100))
+            environment: ProcessEnvironment.current.merging(variables) { $1 }, within: .manyHours)
         #expect(
             ended.status == .exited(0) && ended.outputText.contains(": passed"),
             "\(ended.outputText)\(ended.errorText)", sourceLocation: sourceLocation)

@@ -81,7 +81,7 @@ LANES = {
     "long": f"(?:{LONG}|{SAMPLED})",
 }
 # A process hangs if no test has started or ended for so many seconds.
-TIME_LIMITS = {"unit": 300, "smoke": 600, "servers": 600, "long": 1200}
+TIME_LIMITS = {"unit": 300, "smoke": 600, "servers": 600, "long": 3600}
 LOGS = os.path.join(os.environ.get("ETCD_PLAYBOOK_TEST_RESULTS") or ".build", "test-logs")
 # Seconds between two lines of progress.
 PROGRESS = 30

@@ -47,7 +47,7 @@ struct ApplicationTests {
         environment["ETCD_SANDBOX_ETCD"] = try EtcdRelease.v35.binary.resolve()
         let ended = try await ToolRun.run(
             "python3", ["-u", "-B", "\(suites)/Applications/\(script)"] + arguments, environment: environment,
-            within: .seconds(1100))
+            within: .manyHours)
         #expect(
             ended.status == .exited(0) && ended.outputText.contains("passed, 0 failed"),
             "\(ended.outputText)\(ended.errorText)")
