@@ -9,10 +9,10 @@ package struct BuiltCommand: Sendable {
     /// The folder the tests and the products lie in.
     package static var productFolder: String { parentFolder(of: absolutePath("/proc/self/exe")) }
 
-    /// The path of the built `etcd-playbook`.
+    /// The path of the built `etcd-playbook`, unless `ETCD_PLAYBOOK` has the absolute path of another build.
     package static var path: String {
         Lane.expectServers()
-        return productFolder + "/etcd-playbook"
+        return ProcessEnvironment.current["ETCD_PLAYBOOK"] ?? productFolder + "/etcd-playbook"
     }
 
     /// The environment a command gets unless told otherwise: nothing of the caller's but `PATH`.
