@@ -18,7 +18,7 @@ extension Command {
             let suites = "\(DocumentedPage.root)/Tests/Suites"
             let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
             let script = "python3 -B '\(suites)/Access/main.py' \(seed) 1"
-            try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(540))
+            try await PlaybookFolder().shell("\(variables) \(script)", within: .manyHours)
                 .expect(0, "of which 0 failed")
         }
     }

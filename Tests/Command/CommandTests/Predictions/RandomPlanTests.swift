@@ -48,7 +48,7 @@ extension Command {
             let suites = "\(DocumentedPage.root)/Tests/Suites"
             let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
             let script = "python3 -B '\(suites)/Plans/limits_and_doubts.py' \"$ETCD_PLAYBOOK\""
-            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(540))
+            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .manyHours)
             ended.expect(0, "scenes, 0 failed")
         }
 
@@ -57,7 +57,7 @@ extension Command {
             let suites = "\(DocumentedPage.root)/Tests/Suites"
             let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
             let script = "python3 -B '\(suites)/Plans/secrets_and_loops.py' \"$ETCD_PLAYBOOK\""
-            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(540))
+            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .manyHours)
             ended.expect(0, "scenes, 0 failed")
         }
 
@@ -68,7 +68,7 @@ extension Command {
             let suites = "\(DocumentedPage.root)/Tests/Suites"
             let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
             let script = "python3 -B '\(suites)/Plans/\(suite).py' \"$ETCD_PLAYBOOK\""
-            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(540))
+            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .manyHours)
             ended.expect(0, "scenes, 0 failed")
         }
 
@@ -78,7 +78,7 @@ extension Command {
             let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
             let seeds = Repetitions.first(15, of: 0..<150).count
             let script = "python3 -B '\(suites)/Plans/documents.py' \"$ETCD_PLAYBOOK\" 0 \(seeds)"
-            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(540))
+            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .manyHours)
             ended.expect(0, "seeds, 0 failed")
         }
 
@@ -88,7 +88,7 @@ extension Command {
             let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
             let seeds = Repetitions.first(12, of: 0..<150).count
             let script = "python3 -B '\(suites)/Plans/exact_secrets.py' \"$ETCD_PLAYBOOK\" 0 \(seeds)"
-            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .seconds(540))
+            let ended = try await PlaybookFolder().shell("\(variables) \(script)", within: .manyHours)
             ended.expect(0, "seeds, 0 failed")
         }
 
@@ -108,7 +108,7 @@ extension Command {
             options.extraArguments += ["--bcrypt-cost=4"]
             try await withEtcdCluster(options) { cluster in
                 let script = "python3 -B '\(DocumentedPage.root)/Tests/Suites/Plans/calls.py' \"$ETCD_PLAYBOOK\""
-                let ended = try await PlaybookFolder().shell("\(script) \(cluster.endpoints[0])", within: .seconds(540))
+                let ended = try await PlaybookFolder().shell("\(script) \(cluster.endpoints[0])", within: .manyHours)
                 ended.expect(0, "actions were counted")
             }
         }

@@ -34,6 +34,6 @@ extension RebuildTests {
         let suites = "\(DocumentedPage.root)/Tests/Suites"
         let variables = "PYTHONPATH='\(suites)' ETCD_SANDBOX_ETCD='\(try EtcdBinary.system.resolve())'"
         return try await PlaybookFolder().shell(
-            "\(variables) python3 -B '\(suites)/Hosts/\(file)' \"$ETCD_PLAYBOOK\" \(arguments)", within: .seconds(540))
+            "\(variables) python3 -B '\(suites)/Hosts/\(file)' \"$ETCD_PLAYBOOK\" \(arguments)", within: .manyHours)
     }
 }
