@@ -10,6 +10,8 @@
 #   scripts/test/planted-faults.sh --check       whether each still fits the sources, and no more
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+# Only the command that is built here can show the faults.
+unset ETCD_PLAYBOOK
 
 copy=$PWD/.build/planted-faults
 staged=$copy.new

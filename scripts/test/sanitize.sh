@@ -9,6 +9,8 @@
 # ETCD_PLAYBOOK_TEST_TARGETS chooses other test targets.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+# Only the command that is built here can show the faults.
+unset ETCD_PLAYBOOK
 
 sanitizers=(address thread)
 [ -z "${1:-}" ] || sanitizers=("$1")
