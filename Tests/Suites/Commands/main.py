@@ -45,6 +45,7 @@ from backups.lasting_records import (
     file_of_either_context,
     former_members,
     only_history,
+    orphaned_record,
     record_in_bucket,
     undated_before_restore,
 )
@@ -379,7 +380,7 @@ TRIALS = {
         room, year, lifetimes,
         two_histories, history_beside_snapshot, adopted_history, denied_snapshot, replaced_members, unlisted_members,
         marked_twins, side_by_side, continued_encryption, plain_on_purpose,
-        former_members, undated_before_restore, record_in_bucket, file_of_either_context, only_history,
+        former_members, undated_before_restore, record_in_bucket, file_of_either_context, only_history, orphaned_record,
         encryption, leases_hide_nothing, late_losses, new_identity, reading, built_in_backup, newest_age,
         matrix, calm_nights, closing_look, alerts_without_a_look, advice_under_corruption, silent_learner,
         command_after_deletion, heartbeat, long_leases, pasted_contexts, majority_writes, lost_responses, brief_absence,

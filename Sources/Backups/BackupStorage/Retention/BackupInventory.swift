@@ -56,6 +56,8 @@ package struct BackupInventory: Sendable {
     var hidesAdoptions = false
     /// What the run records about its retention; nil if the record has that already.
     package var record: RetentionRecord?
+    /// The records of retention of other clusters that have no backup left here.
+    package var orphanedRecords: [BackupAddress] = []
     /// False if hidden files cannot be listed, so that a marker would not be found again.
     var showsMarkers = true
     /// Whether the store keeps the data of deleted files.
@@ -86,6 +88,7 @@ extension EarlierBackups {
         if numbers != recorded {
             inventory.record = RetentionRecord(numbers, of: cluster.owner, in: series, after: sorting.records)
         }
+        inventory.orphanedRecords = orphanedRecords(sorting)
         inventory.notes =
             Message.raisedNumbers(settings.raised(by: recorded))
             + Message.laterFiles(laterFiles.compactMap { series.time(in: $0.name) }.filter { $0 > inventory.new.time })
@@ -149,6 +152,14 @@ extension EarlierBackups {
         backup.bytes = noted.facts?.bytes ?? 0
         backup.isLocked = noted.facts?.isLocked ?? false
         return backup
+    }
+
+    /// Any file that is not known to be this cluster's may be one that another record keeps. A record from after the last
+    /// backup may be for a neighbour's first one, which was saved after the listing.
+    private func orphanedRecords(_ sorting: Sorting) -> [BackupAddress] {
+        guard laterFiles.isEmpty, sorting.own.count == files.count, let last = sorting.own.last else { return [] }
+        let own = Set(sorting.records.map(\.file) + [RetentionRecord.file(of: cluster.owner, in: series)])
+        return hidden.records.filter { !own.contains($0.file) && $0.time < last.identity.taken }.map(\.file)
     }
 
     private func addLossRecords(to inventory: inout BackupInventory) {

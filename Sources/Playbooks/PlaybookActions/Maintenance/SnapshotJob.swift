@@ -96,6 +96,8 @@ final class SnapshotJob: BackupJob {
         do throws(BackupProblem) { try await seen.policy.inventory.record?.write(seen.stores) } catch {
             report(.unrecordedRetention(error, isFirstBackup: seen.policy.inventory.backups.isEmpty))
         }
+        // A record that stays does no harm, so a failure is not worth an alert each night.
+        for file in seen.policy.inventory.orphanedRecords { try? await seen.stores.delete(file) }
     }
 
     /// Records the losses before the snapshot is saved, because the new backup hides them from the next run.

@@ -124,7 +124,7 @@ struct EtcdctlTests {
         arguments: [
             "two_histories", "history_beside_snapshot", "adopted_history", "denied_snapshot", "replaced_members",
             "unlisted_members", "marked_twins", "former_members", "undated_before_restore", "record_in_bucket",
-            "file_of_either_context", "only_history", "side_by_side",
+            "file_of_either_context", "only_history", "side_by_side", "orphaned_record",
         ])
     func mixedDirectories(name: String) async throws { try await EtcdctlTrial.run(name) }
 

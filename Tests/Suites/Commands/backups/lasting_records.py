@@ -85,6 +85,33 @@ def record_in_bucket():
         assert list(night(cluster, *bucket, "--set", "keep=1")) == ["retention-failed"] and len(store.backups()) == 2
 
 
+def orphaned_record():
+    """A neighbour's record stays while any file may be its backup, and goes after the last one."""
+    with Cluster() as cluster, Cluster() as neighbour:
+        folder = cluster.folder / "backups"
+
+        def records_after_night():
+            time.sleep(1)
+            entries = night(cluster, "--set", "keep=2")
+            return set(folder.glob(".*.retention-*")), entries
+
+        night(neighbour, "--set", f"folder={folder}", "--set", "keep=30")
+        (theirs,), (backup,) = folder.glob(".*.retention-*"), files(cluster)
+        for _ in range(3):
+            assert theirs in records_after_night()[0]
+        future = backup.rename(folder / "etcd-20990101T000000Z.db")
+        assert theirs in records_after_night()[0]
+        future.rename(backup).write_bytes(b"unreadable")
+        assert theirs in records_after_night()[0]
+
+        backup.unlink()
+        record = json.loads(theirs.read_text())
+        theirs.write_text(json.dumps(record | {"time": int(time.time() * 1000)}))
+        assert theirs in records_after_night()[0], "its first backup may be newer than the listing"
+        (own,), entries = records_after_night()
+        assert json.loads(own.read_text())["numbers"] == {"keep": 2} and not entries, entries
+
+
 def file_of_either_context():
     """The backups of a job without a context fit two contexts. The refusal offers them, and they can be adopted."""
     with Cluster() as cluster:
