@@ -19,7 +19,8 @@ private struct WatchAttempts: EtcdInterceptor {
 extension OnClusters {
     /// A simple token ends with a raft index. A restored member holds each call with it until it has reached that index,
     /// and rejects the token after that.
-    @Suite("Simple tokens after a restore", .startsProcesses, .enabled(if: EtcdCluster.canRestore))
+    @Suite(
+        "Simple tokens after a restore", .startsProcesses, .enabled(if: EtcdCluster.canRestore, "this needs etcdutl"))
     struct RestoredTokens {
         @Test(
             "follow drops the keys that were rolled back, and gets later changes",
