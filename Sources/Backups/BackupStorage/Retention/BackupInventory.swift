@@ -155,11 +155,16 @@ extension EarlierBackups {
     }
 
     /// Any file that is not known to be this cluster's may be one that another record keeps. A record from after the last
-    /// backup may be for a neighbour's first one, which was saved after the listing.
+    /// backup may be for a neighbour's first one, which was saved after the listing. One that keeps more than this
+    /// cluster's records is needed if its backups come back and are adopted.
     private func orphanedRecords(_ sorting: Sorting) -> [BackupAddress] {
         guard laterFiles.isEmpty, sorting.own.count == files.count, let last = sorting.own.last else { return [] }
         let own = Set(sorting.records.map(\.file) + [RetentionRecord.file(of: cluster.owner, in: series)])
-        return hidden.records.filter { !own.contains($0.file) && $0.time < last.identity.taken }.map(\.file)
+        let recorded = sorting.records.numbers
+        return hidden.records.filter { record in
+            !own.contains(record.file) && record.time < last.identity.taken
+                && record.numbers.allSatisfy { $0.value <= recorded[$0.key] ?? 0 }
+        }.map(\.file)
     }
 
     private func addLossRecords(to inventory: inout BackupInventory) {

@@ -86,7 +86,7 @@ def record_in_bucket():
 
 
 def orphaned_record():
-    """A neighbour's record stays while any file may be its backup, and goes after the last one."""
+    """A neighbour's record stays while any file may be its backup, or while it keeps more than the cluster's own."""
     with Cluster() as cluster, Cluster() as neighbour:
         folder = cluster.folder / "backups"
 
@@ -95,7 +95,7 @@ def orphaned_record():
             entries = night(cluster, "--set", "keep=2")
             return set(folder.glob(".*.retention-*")), entries
 
-        night(neighbour, "--set", f"folder={folder}", "--set", "keep=30")
+        night(neighbour, "--set", f"folder={folder}", "--set", "keep=2")
         (theirs,), (backup,) = folder.glob(".*.retention-*"), files(cluster)
         for _ in range(3):
             assert theirs in records_after_night()[0]
@@ -106,6 +106,9 @@ def orphaned_record():
 
         backup.unlink()
         record = json.loads(theirs.read_text())
+        for numbers in {"keep": 3}, {"keep": 2, "keep-monthly": 1}:
+            theirs.write_text(json.dumps(record | {"numbers": numbers}))
+            assert theirs in records_after_night()[0], "its backups may come back, and be adopted"
         theirs.write_text(json.dumps(record | {"time": int(time.time() * 1000)}))
         assert theirs in records_after_night()[0], "its first backup may be newer than the listing"
         (own,), entries = records_after_night()
