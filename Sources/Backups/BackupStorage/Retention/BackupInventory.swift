@@ -88,7 +88,7 @@ extension EarlierBackups {
         if numbers != recorded {
             inventory.record = RetentionRecord(numbers, of: cluster.owner, in: series, after: sorting.records)
         }
-        inventory.orphanedRecords = orphanedRecords(sorting)
+        inventory.orphanedRecords = orphanedRecords(sorting, recorded: recorded)
         inventory.notes =
             Message.raisedNumbers(settings.raised(by: recorded))
             + Message.laterFiles(laterFiles.compactMap { series.time(in: $0.name) }.filter { $0 > inventory.new.time })
@@ -157,10 +157,9 @@ extension EarlierBackups {
     /// Any file that is not known to be this cluster's may be one that another record keeps. A record from after the last
     /// backup may be for a neighbour's first one, which was saved after the listing. One that keeps more than this
     /// cluster's records is needed if its backups come back and are adopted.
-    private func orphanedRecords(_ sorting: Sorting) -> [BackupAddress] {
+    private func orphanedRecords(_ sorting: Sorting, recorded: [RetentionSettings.Number: Int]) -> [BackupAddress] {
         guard laterFiles.isEmpty, sorting.own.count == files.count, let last = sorting.own.last else { return [] }
         let own = Set(sorting.records.map(\.file) + [RetentionRecord.file(of: cluster.owner, in: series)])
-        let recorded = sorting.records.numbers
         return hidden.records.filter { record in
             !own.contains(record.file) && record.time < last.identity.taken
                 && record.numbers.allSatisfy { $0.value <= recorded[$0.key] ?? 0 }

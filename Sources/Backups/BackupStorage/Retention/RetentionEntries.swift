@@ -74,7 +74,9 @@ extension RetentionPolicy {
             + "this cluster's files. The newest backup of this cluster is \(own.words). The other "
             + "\(others.count == 1 ? "cluster has" : "clusters have") \(HumanValue.list(others.map(\.words)))"
         let permission = inventory.hidesAdoptions ? "let the job list the hidden files \(Adoption.prefix)*, and " : ""
-        let separation = "give each cluster its own directory, such as backups/{context}, and move its files"
+        let separation =
+            "give each cluster its own directory, such as backups/{context}, move its backups there with the hidden "
+            + "files that have their names, and copy the other hidden files to each directory"
         let adoption =
             ["snapshot", "adopt", folder.operand]
             + inventory.clusters.map { CommandWords.path(BackupAddress($0.newest).lastName) }
