@@ -202,6 +202,17 @@ struct GuardTests {
         #expect(Guard.removable(member).rule(on: effect, seeing: view).ruling == (warns ? .warns : .holds))
     }
 
+    @Test("Beside a broken link, only the removal of the leader gets a warning", arguments: [UInt64(1), 2])
+    func brokenLink(leaving: UInt64) {
+        var view = Fixture.cluster(voters: 5)
+        view.members[2].missingLinks = [4]
+        view.members[3].missingLinks = [3]
+        let member = Fixture.member(leaving)
+        var effect = Effect("e", .memberRemove(member))
+        effect.overrides = [.removalOfHealthy]
+        #expect(Guard.removable(member).rule(on: effect, seeing: view).ruling == (leaving == 1 ? .warns : .holds))
+    }
+
     /// Members that do not show their Status; those of these ids serve no reads.
     private static func withholding(deaf: Set<UInt64>) -> ClusterView {
         var view = Fixture.cluster(voters: 3)

@@ -142,18 +142,6 @@ private struct GuardTrial {
         return nil
     }
 
-    /// Waits for an election, and makes this member the leader.
-    private func lead(_ member: ClusterMember) async throws {
-        let id = try await member.id()
-        try await eventually("\(member.name) leads", every: .milliseconds(500)) {
-            guard let name = try await leader(), let old = working.first(where: { $0.name == name }) else {
-                return false
-            }
-            if old !== member { _ = try? await withClient(of: [old]) { _ = try await $0.moveLeader(to: id) } }
-            return old === member
-        }
-    }
-
     private func expectHealth() async throws {
         let view = try await withClient(of: endpoints) {
             try await ClusterObserver($0).observe(peers: true, votes: true)
@@ -195,10 +183,9 @@ private struct GuardTrial {
         if change == .moveLeader, trouble == .cutOffFromTool { #expect(plan.quorum?.margin == start.margin, place) }
         if change == .moveLeader, trouble != .cutOffFromOne { #expect(record.verdict == .done, place) }
         if change == .removeHealthy, record.verdict == .done, !truth.separated.isEmpty {
-            // The leader is gone. etcd may elect one end of the broken link, and the other end then has no leader.
-            #expect(record.steps[0].guards.contains { $0.name == "removable" && $0.ruling == .warns }, place)
-            let heir = try #require(working.first { !truth.separated.contains($0.name) })
-            try await lead(heir)
+            // An election could choose one end of the broken link, and the other end would then have no leader.
+            #expect(record.steps[0].guards.contains { $0.name == "can-lead" && $0.ruling == .holds }, place)
+            #expect(try await !truth.separated.contains(#require(self.leader())), place)
         }
         try await expectServing("after \(step)")
         if [.moveLeader, .moveToTroubled, .defragment, .restart].contains(change), trouble != .cutOffFromTool {
