@@ -226,7 +226,8 @@ def damaged_only_member(chance):
             # Without its member list, it could be the founder of a cluster that has grown.
             assert restore[0] == "diagnose" and "Only if m0 was the only member" in finding["now"], finding
             restore = shlex.split(re.search(r"^etcd-playbook (snapshot restore .*)", finding["now"], re.MULTILINE)[1])
-        assert ("--salvage" in restore) == has_bad_page, finding
+        # Without it, a restore refuses a corrupt page and a corrupt log alike.
+        assert "--salvage" in restore, finding
         cluster.tool(*restore)
         assert file.read_bytes() == content, "the restore has changed the old data"
         data.rename(cluster.folder / "aside")
